@@ -262,10 +262,8 @@ test-website: website ## Test the website and the page of the plugin in Chromium
 test-e2e: prepare packages ## Run one end-to-end test of each capability, in clusters of network namespaces (root)
 	tools/e2e.sh quick
 
-# Debian has User-Mode Linux only for x86, and Ubuntu not at all.
 .PHONY: test-suites
 test-suites: prepare packages
-	tools/setup.sh modprobe:kmod linux.uml:user-mode-linux || echo "Without User-Mode Linux, the suite bonds skips its tests."
 	tools/e2e.sh full $(SUITE)
 
 .PHONY: test-oldest

@@ -41,10 +41,13 @@ import (
 // Options configure a lab. The zero value is the default lab.
 type Options struct {
 	Name      string   // default: herald
-	Nodes     int      // default: 3
+	Nodes     int      // default: 3, or 2 with IPVS
 	FarNodes  int      // more nodes, behind the host "router": node101 and so on
 	Families  Families // default: IPv4First
-	ProxyMode string   // of kube-proxy: nftables (default) or iptables
+	ProxyMode string   // of kube-proxy: nftables (default), iptables or [IPVS]
+
+	// NoStrictARP leaves ipvs.strictARP of kube-proxy at its default, which does not suit layer 2.
+	NoStrictARP bool
 
 	// Kubernetes is one of binaries.Versions. Default: $HERALD_LAB_KUBERNETES, or else the version that is quickest to get.
 	Kubernetes string
@@ -110,6 +113,7 @@ type Lab struct {
 	routedPods   bool
 	surroundings surroundings
 	manyServices bool
+	guests       bool // see IPVS
 	netnsOnly    bool // see NetnsOnly
 	binaries     binaries.Set
 	kubeadm      binaries.Kubeadm // empty without Options.Kubeadm
@@ -139,6 +143,7 @@ func Up(ctx context.Context, o Options) (*Lab, error) {
 
 	l := &Lab{Name: o.Name, nodes: nodeNames(o.Nodes, o.FarNodes), networks: o.Networks, families: o.Families, light: o.Light, stacked: o.Stacked, routedPods: o.RoutedPods, binaries: set}
 	l.surroundings = o.surroundings()
+	l.guests = o.ProxyMode == IPVS
 	if o.Kubeadm {
 		if l.kubeadm, err = l.binaries.EnsureKubeadm(ctx, steps.printf); err != nil {
 			return nil, err
@@ -165,6 +170,9 @@ func ensurePrograms(ctx context.Context, o Options, steps *steps) (binaries.Set,
 	if err == nil && o.Light {
 		err = set.EnsureLightKubelet(ctx)
 	}
+	if err == nil && o.ProxyMode == IPVS {
+		err = ensureGuestPackages(ctx)
+	}
 	return set, err
 }
 
@@ -172,6 +180,9 @@ func ensurePrograms(ctx context.Context, o Options, steps *steps) (binaries.Set,
 func (o *Options) setDefaults() error {
 	if o.Name == "" {
 		o.Name = DefaultName
+	}
+	if o.Nodes == 0 && o.ProxyMode == IPVS {
+		o.Nodes = 2
 	}
 	if o.Nodes == 0 {
 		o.Nodes = 3
@@ -205,8 +216,13 @@ func (o *Options) setDefaults() error {
 	if o.Networks < 1 || o.Networks > MaxNetworks {
 		return fmt.Errorf("%d networks: want 1 to %d", o.Networks, MaxNetworks)
 	}
-	if o.ProxyMode != "nftables" && o.ProxyMode != "iptables" {
-		return fmt.Errorf("proxy mode %q: want nftables or iptables", o.ProxyMode)
+	if !slices.Contains([]string{"nftables", "iptables", IPVS}, o.ProxyMode) {
+		return fmt.Errorf("proxy mode %q: want nftables, iptables or ipvs", o.ProxyMode)
+	}
+	defaultNetworks := o.Networks == 1 && !o.RoutedPods && o.LikeCalico == "" && !o.VPN
+	suitsGuests := o.Light && !o.Stacked && defaultNetworks
+	if o.ProxyMode == IPVS && !suitsGuests {
+		return errors.New("proxy mode ipvs needs light nodes, and the default networks and control plane")
 	}
 	if err := o.Families.check(); err != nil {
 		return err
@@ -268,6 +284,11 @@ func (l *Lab) startCluster(ctx context.Context, o Options, steps *steps) error {
 		if err := l.prepareNode(node); err != nil {
 			return fmt.Errorf("prepare %s: %w", node, err)
 		}
+		if l.isGuest(node) {
+			if err := l.prepareGuest(ctx, node, !o.NoStrictARP); err != nil {
+				return fmt.Errorf("prepare the guest of %s: %w", node, err)
+			}
+		}
 		if err := l.startNode(ctx, node); err != nil {
 			return err
 		}
@@ -282,6 +303,9 @@ func (l *Lab) startCluster(ctx context.Context, o Options, steps *steps) error {
 	steps.done("control plane is ready: Kubernetes " + version.GitVersion)
 
 	for _, node := range l.NodeNames() {
+		if err := l.awaitGuest(ctx, node); err != nil {
+			return err
+		}
 		if err := l.createNode(ctx, node); err != nil {
 			return err
 		}
@@ -338,6 +362,7 @@ func Open(ctx context.Context, name string) (*Lab, error) {
 	}
 	l := &Lab{Name: name, nodes: nodeNames(st.Nodes, st.FarNodes), networks: st.Networks, families: st.Families, light: st.Light, stacked: st.Stacked, routedPods: st.RoutedPods}
 	l.surroundings = st.Surroundings
+	l.guests = st.ProxyMode == IPVS
 	if st.NetworkOnly {
 		return l, nil
 	}
@@ -466,6 +491,9 @@ func (l *Lab) command(ctx context.Context, host Host, args ...string) *exec.Cmd 
 	if pid, ok := l.firstProcess(host); ok && host.IsNode() && !l.netnsOnly {
 		enter = []string{"nsenter", "--target", fmt.Sprint(pid), "--all", "--"}
 		path, kubeconfig = l.nodePath(), "/etc/kubernetes/admin.kubeconfig"
+		if l.isGuest(host) {
+			args = inGuest(kubeconfig, args)
+		}
 	}
 	env := []string{"env", "PATH=" + path, "KUBECONFIG=" + kubeconfig}
 	env = append(env, "KUBECACHEDIR="+filepath.Join(l.dir(), "kubectl-cache"))

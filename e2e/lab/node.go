@@ -18,6 +18,9 @@ import (
 //go:embed node.sh
 var nodeScript string
 
+//go:embed nodeprograms.sh
+var nodeProgramsScript string
+
 // joinAndUnshare starts node.sh. The process first joins the node's control group, because a new cgroup namespace has the
 // current group as its root. On cgroup v2 the process then moves to a leaf group, so that the kubelet can create sibling groups for pods.
 const joinAndUnshare = `
@@ -39,8 +42,11 @@ func (l *Lab) prepareNode(node Host) error {
 			return err
 		}
 	}
-	if err := os.WriteFile(filepath.Join(dir, "node.sh"), []byte(nodeScript), 0o644); err != nil {
-		return err
+	scripts := map[string]string{"node.sh": nodeScript, "nodeprograms.sh": nodeProgramsScript}
+	for name, script := range scripts {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(script), 0o644); err != nil {
+			return err
+		}
 	}
 	if err := errors.Join(l.writeNodeFiles(node), l.SetProxyHealthPort(node, ProxyHealthPort)); err != nil {
 		return err

@@ -109,7 +109,8 @@ func TestOptions(t *testing.T) {
 		{"too many nodes", Options{Nodes: MaxNodes + 1}, "want 1 to"},
 		{"too many nodes behind router", Options{FarNodes: MaxFarNodes + 1}, "want 0 to"},
 		{"unknown family", Options{Families: "IPv5"}, `"IPv5"`},
-		{"unsupported proxy mode", Options{ProxyMode: "ipvs"}, "nftables or iptables"},
+		{"unsupported proxy mode", Options{ProxyMode: "userspace"}, "nftables, iptables or ipvs"},
+		{"IPVS with real kubelets", Options{ProxyMode: IPVS}, "needs light nodes"},
 	} {
 		err := c.options.setDefaults()
 		if (c.want == "") != (err == nil) || (err != nil && !strings.Contains(err.Error(), c.want)) {

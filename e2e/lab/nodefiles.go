@@ -61,7 +61,7 @@ runtime_type = 'io.containerd.runc.v2'
 SystemdCgroup = false
 `,
 
-	// /run/cni-addresses leads nowhere until the agent of the pod network has run: see node.sh.
+	// /run/cni-addresses leads nowhere until the agent of the pod network has run: see nodeprograms.sh.
 	"cni/net.d/10-lab.conflist": `{
   "cniVersion": "1.0.0",
   "name": "lab",

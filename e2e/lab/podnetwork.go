@@ -103,6 +103,9 @@ func (l *Lab) writeAgentFiles(host Host) error {
 	if l.surroundings.LikeCalico != "" {
 		f = l.calicoFiles(host, f)
 	}
+	if l.isGuest(host) {
+		f.rules = nil // see guestMasquerade
+	}
 	for name, lines := range map[string][]string{"agent.sh": {podNetworkScript}, "tunnels": f.tunnels, "routes": f.routes, "peers": f.peers, "rules": f.rules} {
 		var text strings.Builder
 		for _, line := range lines {
@@ -224,8 +227,13 @@ func (l *Lab) StopPodNetwork(node Host) error {
 	return os.WriteFile(filepath.Join(l.podNetworkDir(node), "stopped"), nil, 0o644)
 }
 
+var errGuestPodNetwork = errors.New("the lab cannot change the pod network of a running guest")
+
 // FailPodNetwork stops the agent of a node, and removes the node's tunnels and routes to the pods of other nodes.
 func (l *Lab) FailPodNetwork(ctx context.Context, node Host) error {
+	if l.isGuest(node) {
+		return errGuestPodNetwork
+	}
 	if err := l.StopPodNetwork(node); err != nil {
 		return err
 	}
@@ -234,6 +242,9 @@ func (l *Lab) FailPodNetwork(ctx context.Context, node Host) error {
 
 // StartPodNetwork reverts DelayPodNetwork, StopPodNetwork and FailPodNetwork. On a running node, it runs the agent.
 func (l *Lab) StartPodNetwork(ctx context.Context, node Host) error {
+	if l.isGuest(node) {
+		return errGuestPodNetwork
+	}
 	if err := l.checkNode(node); err != nil {
 		return err
 	}

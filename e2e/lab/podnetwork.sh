@@ -8,4 +8,4 @@ while read -r link settings; do
 done <tunnels
 ip -batch routes
 bridge -batch peers
-nft --file rules
+[ ! -s rules ] || nft --file rules

@@ -27,6 +27,9 @@ func (l *Lab) PowerOff(ctx context.Context, node Host) error {
 	if err := l.checkNode(node); err != nil {
 		return err
 	}
+	if l.isGuest(node) {
+		return fmt.Errorf("%s is a guest: the lab can only cut its power", node)
+	}
 	if _, running := l.firstProcess(node); running {
 		if _, err := l.Exec(ctx, node, "kill", "-TERM", "-1"); err != nil && ctx.Err() != nil {
 			return err

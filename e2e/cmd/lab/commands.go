@@ -42,7 +42,7 @@ var commands []command
 
 func init() {
 	commands = []command{
-		{"up", "[--nodes N] [--far-nodes N] [--networks 2] [--families IPv6] [--proxy-mode nftables|iptables] [--kubernetes VERSION] [--light] [--routed-pods] [--network-only]", "start the lab; removes an earlier lab with the same name", up},
+		{"up", "[--nodes N] [--far-nodes N] [--networks 2] [--families IPv6] [--proxy-mode nftables|iptables|ipvs] [--kubernetes VERSION] [--light] [--routed-pods] [--network-only]", "start the lab; removes an earlier lab with the same name", up},
 		{"down", "", "stop the lab and remove everything that it created", down},
 		{"purge", "", "stop all labs, and remove their files and the cache of programs", purge},
 		{"status", "", "list the hosts and their state", status},
@@ -108,10 +108,10 @@ func (i invocation) open(ctx context.Context) (*lab.Lab, error) {
 func up(ctx context.Context, i invocation) error {
 	flags := flag.NewFlagSet("up", flag.ContinueOnError)
 	options := lab.Options{Name: i.lab, Progress: i.out}
-	flags.IntVar(&options.Nodes, "nodes", 3, "number of nodes")
+	flags.IntVar(&options.Nodes, "nodes", 0, "number of nodes (default 3, or 2 with ipvs)")
 	flags.IntVar(&options.FarNodes, "far-nodes", 0, "number of nodes behind router")
 	flags.IntVar(&options.Networks, "networks", 1, "number of LANs: with 2, the nodes and client have a second link")
-	flags.StringVar(&options.ProxyMode, "proxy-mode", "nftables", "mode of kube-proxy: nftables or iptables")
+	flags.StringVar(&options.ProxyMode, "proxy-mode", "nftables", "mode of kube-proxy: nftables, iptables, or ipvs with --light")
 	flags.StringVar(&options.Kubernetes, "kubernetes", "", "version of Kubernetes: 1.31, 1.34 or 1.36 (default: the one that is quickest to get)")
 	flags.BoolVar(&options.NetworkOnly, "network-only", false, "create the network and its hosts, but no cluster")
 	flags.BoolVar(&options.Light, "light", false, "use light nodes (no kubelet, no containers) to run many nodes")

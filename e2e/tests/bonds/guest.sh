@@ -1,4 +1,4 @@
-# The first process of the guest. The guest mounts the machine's root file system read-only. This script creates three switches, three nodes and a
+# The first process of the guest, after uml.Prelude. This script creates three switches, three nodes and a
 # client. The nodes and the client each have a network namespace:
 #
 #   switch    link of the nodes                     network                       link of the client
@@ -15,18 +15,8 @@
 #
 # DIR    directory for logs; the guest sees it as /run/lab
 # TESTS  the test binary; in the guest, it runs the shell commands that the tests send
-set -eu
-export PATH=/usr/sbin:/usr/bin:/sbin:/bin
-# Go preempts goroutines with signals. Turn that off: before Linux 6.13, User-Mode Linux does not restore the AVX registers after a signal handler.
-export GODEBUG=asyncpreemptoff=1
-
-mount -t proc proc /proc
-mount -t sysfs sys /sys
-mount -t tmpfs run /run
-mkdir -p /run/lab /run/lib
 mount -t hostfs lab /run/lab -o "$DIR"
-ln -s /usr/lib/uml/modules /run/lib/modules
-modprobe --dirname /run --all bonding 8021q bridge veth vrf
+/run/modprobe --all bonding 8021q bridge veth vrf
 
 # "on HOST" reads ip commands from standard input and runs them on HOST.
 on() { ip -netns "$1" -batch -; }

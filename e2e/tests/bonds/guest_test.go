@@ -13,40 +13,24 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
-	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/herald-lb/herald/e2e/internal/herald"
 	"github.com/herald-lb/herald/e2e/lab"
+	"github.com/herald-lb/herald/e2e/lab/uml"
 )
 
 //go:embed guest.sh
 var guestScript string
 
 const (
-	// kernel is the program of the Debian package user-mode-linux.
-	kernel = "linux.uml"
 	// guestVariable is set when the test program runs in the guest.
 	guestVariable = "HERALD_GUEST"
 	// commandAddress is where the guest accepts commands. Only the control host of the lab reaches it.
 	commandAddress = "198.18.0.2:80"
 )
-
-// whyNoGuest returns why this machine cannot run the guest, or "".
-func whyNoGuest() string {
-	if runtime.GOARCH != "amd64" {
-		return "User-Mode Linux does not run on " + runtime.GOARCH
-	}
-	if _, err := exec.LookPath(kernel); err != nil {
-		return "User-Mode Linux is not installed: run tools/setup.sh"
-	}
-	return ""
-}
 
 // serveCommands runs in the guest. The body of each request is a shell command, and the response is its output.
 func serveCommands() error {
@@ -95,7 +79,7 @@ func startGuest(ctx context.Context) error {
 		return err
 	}
 	dir := guestFile("")
-	script := fmt.Sprintf("#!/bin/sh\nDIR='%s' TESTS='%s'\n%s", dir, tests, guestScript)
+	script := uml.Prelude + fmt.Sprintf("DIR='%s' TESTS='%s'\n%s", dir, tests, guestScript)
 	err = errors.Join(
 		cluster.Stop(lab.Control, "guest", syscall.SIGTERM),
 		os.RemoveAll(cluster.LogFile(lab.Control, "guest")),
@@ -106,52 +90,19 @@ func startGuest(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Each system call in the guest switches between two processes of the machine. This is much faster if both processes use the same CPU and
-	// have a high priority. With autogroups, a nice value counts only within a session, so the autogroup needs its own nice value: sched(7).
-	err = cluster.Start(ctx, lab.Control, "guest", "sh", "-c", `echo -15 >/proc/self/autogroup; exec nice -n -15 taskset --cpu-list "$@"`, "sh", lastCPU(),
-		kernel, "mem=768M", "root=/dev/root", "rootfstype=hostfs", "rootflags=/", "ro", "quiet",
-		"init="+guestFile("init"), "uml_dir="+dir, "eth0=tuntap,guest",
-		"eth1=tuntap,tap-untagged", "eth2=tuntap,tap-vlan100", "eth3=tuntap,tap-vlan104", "con=null", "con0=null,fd:1")
-	if err != nil {
+	guest := uml.Guest{
+		Init: guestFile("init"), Dir: dir, Memory: "768M",
+		Taps: []string{"guest", "tap-untagged", "tap-vlan100", "tap-vlan104"},
+	}
+	if err := cluster.Start(ctx, lab.Control, "guest", guest.Command()...); err != nil {
 		return err
 	}
-	return awaitBoot(ctx)
-}
-
-// lastCPU returns the number of the last CPU that this process may use.
-func lastCPU() string {
-	var permitted unix.CPUSet
-	_ = unix.SchedGetaffinity(0, &permitted) // after an error, the result is CPU 0
-	cpu := 1023
-	for cpu > 0 && !permitted.IsSet(cpu) {
-		cpu--
-	}
-	return strconv.Itoa(cpu)
-}
-
-// errProcessor means that User-Mode Linux cannot save all registers of this processor. For example, versions before 6.13 cannot save AMX registers.
-var errProcessor = errors.New("this version of User-Mode Linux does not run on this processor")
-
-// awaitBoot waits until the guest accepts commands, or until its kernel panics.
-func awaitBoot(ctx context.Context) error {
-	var console []byte
-	var panicked bool
-	err := herald.Await(ctx, "the guest to boot", func(ctx context.Context) (err error) {
-		console, _ = os.ReadFile(cluster.LogFile(lab.Control, "guest"))
-		if panicked = bytes.Contains(console, []byte("Kernel panic")); !panicked {
-			ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
-			defer cancel()
-			_, err = inGuest(ctx, "true")
-		}
-		return err
+	return uml.AwaitBoot(ctx, cluster.LogFile(lab.Control, "guest"), func() bool {
+		ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+		defer cancel()
+		_, err := inGuest(ctx, "true")
+		return err == nil
 	})
-	switch {
-	case bytes.Contains(console, []byte("ptrace set fp regs failed")):
-		return errProcessor
-	case err != nil || panicked:
-		return errors.Join(err, fmt.Errorf("the guest has not booted:\n%s", console))
-	}
-	return nil
 }
 
 // capabilities are those of a speaker that allows passive peers. DAC_READ_SEARCH lets it start from a clone in a user's home directory.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/herald-lb/herald/e2e/internal/herald"
 	"github.com/herald-lb/herald/e2e/lab"
+	"github.com/herald-lb/herald/e2e/lab/uml"
 )
 
 const (
@@ -31,7 +32,8 @@ func TestMain(m *testing.M) {
 	if os.Getenv(guestVariable) != "" {
 		log.Fatal(serveCommands())
 	}
-	if skipReason = whyNoGuest(); skipReason != "" {
+	if err := uml.Ensure(context.Background()); err != nil {
+		skipReason = err.Error()
 		os.Exit(m.Run())
 	}
 	programs := herald.Programs(root)
@@ -53,7 +55,7 @@ func enter(ctx context.Context, l *lab.Lab) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 	defer cancel()
 	cluster = l
-	if err := startGuest(ctx); errors.Is(err, errProcessor) {
+	if err := startGuest(ctx); errors.Is(err, uml.ErrUnsupported) {
 		skipReason = err.Error()
 		return nil
 	} else if err != nil {

@@ -140,8 +140,9 @@ func (s *story) awaitReportOfLeader(ctx context.Context) error {
 	})
 }
 
-// awaitTimeout is longer than Kubernetes needs to notice a dead node.
-const awaitTimeout = 70 * time.Second
+// awaitTimeout is longer than Kubernetes needs to notice a dead node, plus two syncs of kube-proxy
+// in a guest.
+const awaitTimeout = 2 * time.Minute
 
 // await polls slowly, because most checks start programs.
 func await(ctx context.Context, what string, check func(context.Context) error) error {

@@ -4,6 +4,7 @@ package surroundings
 
 import (
 	"context"
+	"errors"
 	"net/netip"
 	"strings"
 	"testing"
@@ -16,6 +17,7 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/must"
 	"github.com/herald-lb/herald/e2e/lab"
 	"github.com/herald-lb/herald/e2e/lab/router"
+	"github.com/herald-lb/herald/e2e/lab/uml"
 )
 
 // web is a DaemonSet, like many ingress controllers. A drain leaves its pods alone, so no
@@ -32,13 +34,7 @@ spec: {communities: [{name: internal, value: "64512:100"}]}
 // install creates the lab with a router, Herald, and four dual-stack Services: over layer 2 and
 // over BGP, each with both traffic policies.
 func install(t *testing.T, k kind) *story {
-	// All labs have the same address, so kubectl would remember the CRDs of another one.
-	t.Setenv("KUBECACHEDIR", t.TempDir())
-	k.options.Name = *labName
-	k.options.Light = true
-	k.options.Programs = herald.Programs(root)
-	t.Cleanup(func() { must.Succeed(t, lab.Down(context.Background(), *labName)) })
-	l := must.Get(lab.Up(t.Context(), k.options))(t)
+	l := startLab(t, k.options)
 	ctx := herald.Begin(t, l)
 
 	nodes := router.NodeNeighbours(l, router.Neighbour{ASN: 64512, DualStack: true, BFD: &router.BFD{}})
@@ -55,6 +51,21 @@ func install(t *testing.T, k kind) *story {
 	return s
 }
 
+func startLab(t *testing.T, options lab.Options) *lab.Lab {
+	// All labs have the same address, so kubectl would remember the CRDs of another one.
+	t.Setenv("KUBECACHEDIR", t.TempDir())
+	options.Name = *labName
+	options.Light = true
+	options.Programs = herald.Programs(root)
+	t.Cleanup(func() { must.Succeed(t, lab.Down(context.Background(), *labName)) })
+	l, err := lab.Up(t.Context(), options)
+	if errors.Is(err, uml.ErrUnsupported) {
+		t.Skip(err)
+	}
+	must.Succeed(t, err)
+	return l
+}
+
 func (s *story) createServices(ctx context.Context, t *testing.T) {
 	v4 := netip.MustParseAddr("192.168.10.200")
 	v6 := netip.MustParseAddr("fd00:10::200")
@@ -63,7 +74,7 @@ func (s *story) createServices(ctx context.Context, t *testing.T) {
 			svc.Name += "-" + strings.ToLower(string(policy))
 			svc.Spec.ExternalTrafficPolicy = policy
 			svc.Spec.IPFamilyPolicy = new(corev1.IPFamilyPolicyRequireDualStack)
-			must.Get(s.lab.Client().CoreV1().Services("default").Create(ctx, svc, metav1.CreateOptions{}))(t)
+			s.create(ctx, t, svc)
 			return must.Get(herald.AwaitAddresses(ctx, s.lab, "default", svc.Name, 2))(t)
 		}
 		v4 = s.nextAddressOfNode(v4)
@@ -74,6 +85,11 @@ func (s *story) createServices(ctx context.Context, t *testing.T) {
 		routed.Annotations["metallb.io/address-pool"] = "routed"
 		s.routed = append(s.routed, create(routed)...)
 	}
+}
+
+func (s *story) create(ctx context.Context, t *testing.T, svc *corev1.Service) {
+	t.Helper()
+	must.Get(s.lab.Client().CoreV1().Services("default").Create(ctx, svc, metav1.CreateOptions{}))(t)
 }
 
 // nextAddressOfNode returns the next address for which the story's node wins the election.
