@@ -63,6 +63,11 @@ func startLab(t *testing.T, options lab.Options) *lab.Lab {
 		t.Skip(err)
 	}
 	must.Succeed(t, err)
+	if options.ProxyMode == lab.IPVS {
+		// A busy guest can answer no ping for longer than a failover takes.
+		const tolerance = "metallb.io/pause-tolerance=3s"
+		must.Get(l.Exec(t.Context(), lab.Control, "kubectl", "annotate", "nodes", "--all", tolerance))(t)
+	}
 	return l
 }
 

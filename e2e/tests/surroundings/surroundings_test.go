@@ -31,6 +31,7 @@ type kind struct {
 var kinds = []kind{
 	{"iptables", lab.Options{ProxyMode: "iptables"}, restartProxy},
 	// Two nodes. Not default: kube-proxy has strictARP, and a sync period of 10 minutes.
+	// startLab sets a pause tolerance.
 	{"ipvs", lab.Options{ProxyMode: lab.IPVS}, restartProxy},
 	{"like-calico-routed", lab.Options{LikeCalico: lab.CalicoRouted}, updateCalico},
 	{"like-calico-vxlan", lab.Options{LikeCalico: lab.CalicoVXLAN}, updateCalico},
