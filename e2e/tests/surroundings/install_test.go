@@ -52,8 +52,6 @@ func install(t *testing.T, k kind) *story {
 }
 
 func startLab(t *testing.T, options lab.Options) *lab.Lab {
-	// All labs have the same address, so kubectl would remember the CRDs of another one.
-	t.Setenv("KUBECACHEDIR", t.TempDir())
 	options.Name = *labName
 	options.Light = true
 	options.Programs = herald.Programs(root)
