@@ -50,10 +50,10 @@ func (t *Tracker) tolerance(n *node) time.Duration {
 
 // lacksOnlyTunnel reports whether a node is silent in the tunnel of gossip, but has not failed on
 // Ethernet. A tunnel belongs to a program, which may restart while the node serves its clients. So
-// it gets the same time as a speaker.
+// it gets the same time as a speaker, and no more once the node has lost its clients.
 func (t *Tracker) lacksOnlyTunnel(n *node) bool {
 	tunnel := n.gossipPath
-	if n.dead || tunnel.link != t.own.routed || tunnel.answers() {
+	if !n.standing.Forwards || tunnel.link != t.own.routed || tunnel.answers() {
 		return false
 	}
 	return slices.ContainsFunc(n.paths, func(p *path) bool {

@@ -135,7 +135,7 @@ func (t *Tracker) whySilent(n *node) lb.Reason {
 		return lb.MemberLeft
 	case t.alive(n) && n.report.Unusable && !n.allPathsFailed():
 		return lb.NoUsableLink
-	case t.stalls(n), n.standing.Forwards && !t.alive(n) && t.lacksOnlyTunnel(n):
+	case t.stalls(n), !t.alive(n) && t.lacksOnlyTunnel(n):
 		return lb.NoSpeaker
 	}
 	return lb.MemberDead

@@ -75,3 +75,26 @@ func TestAPathThatWasRefutedSupportsNoReport(t *testing.T) {
 		})
 	}
 }
+
+// Each hiccup of the tunnel starts the count of missed pings again.
+func TestANodeWithoutItsTunnelIsReportedDespiteHiccups(t *testing.T) {
+	b, c := member("b", "10.0.0.2/16", "10.1.0.2/16"), member("c", "10.0.0.3/16", "10.1.0.3/16")
+	f := newFixture(usual, Links{eth(1, "10.1.0.1/16")}, b, c)
+	lost := []netip.Addr{b.Addr.Addr()}
+	f.silent = lost
+	f.step(Cluster{Nodes: []lb.Node{{Name: "a"}, {Name: "b", Addresses: lost}, {Name: "c"}}})
+	f.pass(2 * time.Second)
+	f.step(Gone{Name: "b"})
+	for range 4 {
+		if got := f.Status().Silences; len(got) != 0 {
+			t.Fatalf("reported %v within the restart time", got)
+		}
+		f.silent = []netip.Addr{b.Addr.Addr(), c.Addr.Addr()}
+		f.pass(100 * time.Millisecond)
+		f.silent = lost
+		f.pass(8 * time.Second)
+	}
+	if got := f.Status().Silences; len(got) != 1 {
+		t.Errorf("reported %v, want b", got)
+	}
+}
