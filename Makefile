@@ -37,7 +37,7 @@ BIN := build/bin
 FUZZTIME ?= 30s
 # Packages without goroutines. The race detector would find nothing in them, and would slow down their many random tests.
 # tools/repocheck restricts their imports, but does not check that they start no goroutines.
-PURE := ./internal/apiaddress ./internal/config ./internal/deadpods ./internal/diagnosis ./internal/diagnosis/doctor ./internal/diagnosis/prediction ./internal/diagnosis/proposal ./internal/fitness ./internal/ipam ./internal/lb ./internal/l2/conflict ./internal/l2/grading ./internal/l2/holders ./internal/l2/liveness ./internal/l2/ownership ./internal/l2/simulator ./internal/outlook ./internal/plan ./internal/report ./internal/report/event
+PURE := ./internal/apiaddress ./internal/config ./internal/deadpods ./internal/diagnosis ./internal/diagnosis/doctor ./internal/diagnosis/prediction ./internal/diagnosis/proposal ./internal/diagnosis/reach ./internal/fitness ./internal/ipam ./internal/lb ./internal/l2/conflict ./internal/l2/grading ./internal/l2/holders ./internal/l2/liveness ./internal/l2/ownership ./internal/l2/simulator ./internal/outlook ./internal/plan ./internal/report ./internal/report/event
 # Kubernetes versions of the lab (e2e/lab/binaries), besides the one that it usually runs.
 OLDEST_KUBERNETES := 1.31
 NEWEST_KUBERNETES := 1.36

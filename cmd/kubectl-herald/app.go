@@ -94,7 +94,7 @@ func rootCommand(a *app) *cobra.Command {
 	root.SetIn(a.In)
 	root.SetOut(a.Out)
 	root.SetErr(a.ErrOut)
-	root.AddCommand(initCommand(a), statusCommand(a), whyCommand(a), whoCommand(a), poolsCommand(a), bgpCommand(a), doctorCommand(a), reportCommand(a),
+	root.AddCommand(initCommand(a), statusCommand(a), testCommand(a), whyCommand(a), whoCommand(a), poolsCommand(a), bgpCommand(a), doctorCommand(a), reportCommand(a),
 		planCommand(a), adoptCommand(a), drainCommand(a), failoversCommand(a), uiCommand(a), apiServerManifestCommand(a), versionCommand(a))
 	return root
 }

@@ -2,15 +2,14 @@ package main
 
 import (
 	"context"
-	"errors"
 	"net"
 	"net/netip"
 	"slices"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/herald-lb/herald/internal/diagnosis/arpquery"
+	"github.com/herald-lb/herald/internal/diagnosis/connect"
 	"github.com/herald-lb/herald/internal/diagnosis/proposal"
 )
 
@@ -95,7 +94,7 @@ func answersTCP(ctx context.Context, target netip.AddrPort) bool {
 	dialer := net.Dialer{Timeout: connectTime}
 	connection, err := dialer.DialContext(ctx, "tcp", target.String())
 	if err != nil {
-		return errors.Is(err, syscall.ECONNREFUSED)
+		return connect.IsRefusal(err)
 	}
 	_ = connection.Close()
 	return true

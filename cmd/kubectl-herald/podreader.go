@@ -17,6 +17,9 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/portforward"
 	"k8s.io/client-go/transport/spdy"
+	"k8s.io/streaming/pkg/httpstream"
+
+	"github.com/herald-lb/herald/internal/diagnosis/connect"
 )
 
 const (
@@ -58,7 +61,7 @@ func (r podReader) metrics(ctx context.Context, pod *corev1.Pod) (string, error)
 	if err != nil {
 		return "", err
 	}
-	cfg, clients, err := r.clients()
+	_, clients, err := r.clients()
 	if err != nil {
 		return "", err
 	}
@@ -67,7 +70,7 @@ func (r podReader) metrics(ctx context.Context, pod *corev1.Pod) (string, error)
 	if err != nil {
 		return "", fmt.Errorf("request a token for service account %s: %w", pod.Spec.ServiceAccountName, err)
 	}
-	local, err := forward(ctx, cfg, clients, pod, port)
+	local, err := r.forward(ctx, pod, port)
 	if err != nil {
 		return "", fmt.Errorf("forward a port to the pod: %w", err)
 	}
@@ -85,16 +88,31 @@ func namedPort(pod *corev1.Pod, name string) (int32, error) {
 	return 0, errors.New("the pod has no port with the name " + name)
 }
 
+// forwardsIn returns the dialers of port-forwards to the pods of a namespace.
+func (r podReader) forwardsIn(namespace string) connect.Pods {
+	return func(name string) (httpstream.Dialer, error) {
+		cfg, clients, err := r.clients()
+		if err != nil {
+			return nil, err
+		}
+		transport, upgrader, err := spdy.RoundTripperFor(cfg)
+		if err != nil {
+			return nil, err
+		}
+		pod := clients.CoreV1().RESTClient().Post().Resource("pods").Namespace(namespace).Name(name)
+		url := pod.SubResource("portforward").URL()
+		return spdy.NewDialerForStreaming(upgrader, &http.Client{Transport: transport}, http.MethodPost, url), nil
+	}
+}
+
 // forward forwards a free port of this machine to a port of a pod until ctx ends. It returns the local port.
-func forward(ctx context.Context, cfg *rest.Config, clients kubernetes.Interface, pod *corev1.Pod, port int32) (uint16, error) {
-	transport, upgrader, err := spdy.RoundTripperFor(cfg)
+func (r podReader) forward(ctx context.Context, pod *corev1.Pod, port int32) (uint16, error) {
+	dialer, err := r.forwardsIn(pod.Namespace)(pod.Name)
 	if err != nil {
 		return 0, err
 	}
-	url := clients.CoreV1().RESTClient().Post().Resource("pods").Namespace(pod.Namespace).Name(pod.Name).SubResource("portforward").URL()
-	dialer := spdy.NewDialer(upgrader, &http.Client{Transport: transport}, http.MethodPost, url)
 	ready, failed := make(chan struct{}), make(chan error, 1)
-	forwarder, err := portforward.New(dialer, []string{fmt.Sprintf("0:%d", port)}, ctx.Done(), ready, io.Discard, io.Discard)
+	forwarder, err := portforward.NewForStreaming(dialer, []string{fmt.Sprintf("0:%d", port)}, ctx.Done(), ready, io.Discard, io.Discard)
 	if err != nil {
 		return 0, err
 	}

@@ -86,6 +86,8 @@ var rules = map[string]rule{
 	"internal/diagnosis/doctor":        {reason: pureDecision, pure: true, mayImport: slices.Concat(apis, core, []string{"internal/diagnosis"})},
 	"internal/diagnosis/prediction":    {reason: pureDecision, pure: true, mayImport: slices.Concat(apis, core, []string{"internal/diagnosis", "internal/ipam", "internal/plan"})},
 	"internal/diagnosis/proposal":      {reason: pureDecision, pure: true, mayImport: slices.Concat(apis, core, []string{"internal/diagnosis"})},
+	"internal/diagnosis/reach":         {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/diagnosis"}},
+	"internal/diagnosis/connect":       {reason: ioPackage, mayImport: []string{"internal/diagnosis/reach"}},
 	"internal/diagnosis/diagnosistest": {reason: "it only builds input for tests", mayImport: []string{"api/v1beta1", "internal/lb", "internal/diagnosis"}},
 
 	"internal/diagnosis/clusterreader": {reason: "it only reads objects; the logic belongs in internal/diagnosis", mayImport: []string{"api/v1beta1", "internal/lb", "internal/config", "internal/report", "internal/outlook", "internal/diagnosis", "internal/kube", "internal/kube/access"}},
@@ -123,7 +125,7 @@ var rules = map[string]rule{
 		[]string{"internal/ipam", "internal/plan", "internal/outlook", "internal/deadpods", "internal/kube/policy", "internal/diagnosis/statuspage"})},
 	"speaker": {reason: program, parts: "internal/speaker/", mayImport: slices.Concat(apis, core, common,
 		[]string{"internal/plan", "internal/l2/responder", "internal/bgp", "internal/bfd", "internal/l2/gossip", "internal/l2/liveness", "internal/l2/grading", "internal/l2/ownership", "internal/l2/driver", "internal/l2/ping", "internal/apiaddress/member", "internal/net/rawpacket"})},
-	"cmd/kubectl-herald": {reason: plugin, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/plan", "internal/diagnosis", "internal/diagnosis/clusterreader", "internal/diagnosis/statuspage", "internal/kube", "internal/kube/policy", "internal/controller/webhook", "internal/kube/access", "internal/diagnosis/arpquery", "internal/diagnosis/adoption", "internal/diagnosis/doctor", "internal/diagnosis/prediction", "internal/diagnosis/proposal", "internal/apiaddress"})},
+	"cmd/kubectl-herald": {reason: plugin, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/plan", "internal/diagnosis", "internal/diagnosis/clusterreader", "internal/diagnosis/statuspage", "internal/kube", "internal/kube/policy", "internal/controller/webhook", "internal/kube/access", "internal/diagnosis/arpquery", "internal/diagnosis/adoption", "internal/diagnosis/doctor", "internal/diagnosis/prediction", "internal/diagnosis/proposal", "internal/diagnosis/reach", "internal/diagnosis/connect", "internal/apiaddress"})},
 }
 
 // impure lists packages whose results depend on more than their arguments. A pure package must not import them.

@@ -33,7 +33,8 @@ type demo struct {
 // run runs the demo in a new cluster. It first removes the cluster of an earlier demo.
 func (d *demo) run(ctx context.Context) error {
 	for _, step := range []func(context.Context) error{
-		d.startCluster, d.installHerald, d.configure, d.createService, d.connectFromLAN, d.findOwner, d.cutOwner, d.startOwner,
+		d.startCluster, d.installHerald, d.configure, d.createService, d.connectFromLAN, d.findOwner, d.testService,
+		d.cutOwner, d.startOwner,
 		d.startRouter, d.createRoutedService, d.connectThroughRouter, d.cutNextHop,
 	} {
 		if err := step(ctx); err != nil {
@@ -175,6 +176,19 @@ func (d *demo) findOwner(ctx context.Context) (err error) {
 	}
 	d.result("%s announces the Service", d.owner)
 	return nil
+}
+
+func (d *demo) testService(ctx context.Context) error {
+	d.step("Test each part between the client and the pods")
+	d.command("lab exec client build/bin/kubectl-herald test web")
+	return herald.Await(ctx, "the test to pass", func(ctx context.Context) error {
+		output, err := d.lab.Exec(ctx, lab.Client, herald.Plugin(d.root), "test", "web")
+		if err != nil { // a node may not have its rules yet
+			return fmt.Errorf("%w\n%s", err, output)
+		}
+		d.quote(output)
+		return nil
+	})
 }
 
 func probeCommand(address netip.Addr) string {

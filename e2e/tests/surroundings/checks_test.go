@@ -124,6 +124,19 @@ func (s *story) awaitHealth(ctx context.Context) error {
 	})
 }
 
+// testServices runs "kubectl herald test" once, from the machines of the clients.
+func (s *story) testServices(ctx context.Context) error {
+	for host, name := range map[lab.Host]string{lab.Client: "lan", lab.Far: "routed"} {
+		for _, policy := range []string{"-cluster", "-local"} {
+			output, err := s.lab.Exec(ctx, host, herald.Plugin(root), "test", name+policy)
+			if err != nil {
+				return fmt.Errorf("%w\n%s", err, output)
+			}
+		}
+	}
+	return nil
+}
+
 // awaitReportOfLeader checks that a new leader can take over the report of the earlier one.
 func (s *story) awaitReportOfLeader(ctx context.Context) error {
 	return await(ctx, "the ConfigurationState of the leader", func(ctx context.Context) error {

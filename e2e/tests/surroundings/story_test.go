@@ -36,6 +36,7 @@ func (s *story) run(t *testing.T) {
 	}{
 		{"clients are served", s.awaitService},
 		{"status and doctor pass", s.awaitHealth},
+		{"test passes", s.testServices},
 		{"the neighbouring program restarts", s.keepingConnections(s.restartNeighbour)},
 		{"the node loses power", s.cutPower},
 		{"the node boots", s.keepingConnections(s.boot)},

@@ -1,0 +1,44 @@
+package connect
+
+import (
+	"context"
+	"time"
+
+	"github.com/herald-lb/herald/internal/diagnosis/reach"
+)
+
+const (
+	// repeatTimeout ends before TCP sends its first packet again, which would hide a short outage.
+	repeatTimeout = 900 * time.Millisecond
+	// maxBacklog limits the connections whose replies are not reported yet.
+	maxBacklog = 1024
+)
+
+// Repeat opens a connection at each interval until ctx ends. It reports them in the order of their
+// start. A report may take seconds without delaying the next connections.
+func Repeat(ctx context.Context, t *reach.Target, interval time.Duration, report func(time.Time, reach.Reply)) {
+	type attempt struct {
+		start time.Time
+		reply chan reach.Reply
+	}
+	attempts := make(chan attempt, maxBacklog)
+	go func() {
+		defer close(attempts)
+		ticker := time.NewTicker(interval)
+		defer ticker.Stop()
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-ticker.C:
+			}
+			a := attempt{time.Now(), make(chan reach.Reply, 1)}
+			// An interrupted connection would look like an outage.
+			go func() { a.reply <- once(context.WithoutCancel(ctx), t, repeatTimeout) }()
+			attempts <- a
+		}
+	}()
+	for a := range attempts {
+		report(a.start, <-a.reply)
+	}
+}

@@ -1,0 +1,217 @@
+package reach
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+
+	"github.com/herald-lb/herald/internal/diagnosis"
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// world imitates a cluster in which node0 announces the address, and pod N runs on node N.
+type world struct {
+	Input
+	// broken has the replies of kinds, of single targets, and of hops such as "node0>pod1".
+	broken      map[string]Reply
+	connections int
+}
+
+func newWorld(nodes, pods int) *world {
+	address := netip.MustParseAddr("192.0.2.200")
+	w := &world{broken: map[string]Reply{}}
+	w.Service = &corev1.Service{}
+	w.Service.Spec.Ports = []corev1.ServicePort{{Port: 80, NodePort: 30080}}
+	w.Service.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: address.String()}}
+	w.Why.Service = "default/web"
+	w.Why.Addresses = []diagnosis.Address{{Address: address, Layer2: "node0"}}
+	w.Source = func(to netip.Addr) netip.Addr {
+		if to.Is6() {
+			return netip.Addr{}
+		}
+		return netip.MustParseAddr("198.51.100.1")
+	}
+	w.Cluster.Ready = map[lb.NodeName]bool{}
+	for i := range nodes {
+		node := lb.Node{Name: lb.NodeName(fmt.Sprint("node", i))}
+		node.Addresses = []netip.Addr{netip.AddrFrom4([4]byte{192, 0, 2, byte(i + 1)})}
+		w.Cluster.Objects.Nodes = append(w.Cluster.Objects.Nodes, node)
+		w.Cluster.Ready[node.Name] = true
+	}
+	slice := discoveryv1.EndpointSlice{AddressType: "IPv4", Ports: []discoveryv1.EndpointPort{{Port: new(int32(8080))}}}
+	for i := range pods {
+		slice.Endpoints = append(slice.Endpoints, discoveryv1.Endpoint{
+			NodeName:  new(fmt.Sprint("node", i)),
+			TargetRef: &corev1.ObjectReference{Kind: "Pod", Name: fmt.Sprint("pod", i)},
+		})
+	}
+	w.Slices = []discoveryv1.EndpointSlice{slice}
+	return w
+}
+
+func (w *world) test() Result {
+	return Test(w.Input, func(targets []*Target) {
+		for _, t := range targets {
+			for t.Wanted > 0 {
+				w.connections++
+				t.Record(w.reply(t))
+			}
+		}
+	})
+}
+
+func (w *world) reply(t *Target) Reply {
+	way := []string{string(t.Kind), t.Name}
+	if t.Kind == Address || t.Kind == Node {
+		node := map[Kind]string{Address: "node0", Node: t.Name}[t.Kind]
+		ownPod := strings.Replace(node, "node", "pod", 1)
+		pod := fmt.Sprint("pod", t.Tried%max(1, len(w.Slices[0].Endpoints)))
+		if w.Service.Spec.ExternalTrafficPolicy == corev1.ServiceExternalTrafficPolicyLocal {
+			pod = ownPod
+		}
+		way = append(way, node, node+">"+pod, ">"+pod, ">pod", pod)
+		if pod != ownPod {
+			way = append(way, "tunnel")
+		}
+	}
+	for _, hop := range way {
+		if reply, isBroken := w.broken[hop]; isBroken {
+			return reply
+		}
+	}
+	return Answer
+}
+
+func TestVerdicts(t *testing.T) {
+	local := func(w *world) { w.Service.Spec.ExternalTrafficPolicy = corev1.ServiceExternalTrafficPolicyLocal }
+	onLink := func(w *world) { w.Own = []netip.Prefix{netip.MustParsePrefix("192.0.2.9/24")} }
+	noNodePort := func(w *world) { w.Service.Spec.Ports[0].NodePort = 0 }
+	notReady := func(w *world) { w.Cluster.Ready["node2"] = false }
+	known := func(w *world) { w.Why.Problem = &diagnosis.Problem{Message: "another machine answers"} }
+	unreadable := func(w *world) { w.Cluster.Unreadable = []diagnosis.Unreadable{{Kind: "EndpointSlice"}} }
+	ranges := func(r string) func(*world) {
+		return func(w *world) { w.Service.Spec.LoadBalancerSourceRanges = []string{r} }
+	}
+	udp := func(port int32) func(*world) {
+		return func(w *world) {
+			w.Service.Spec.Ports[0].Port = port
+			w.Service.Spec.Ports[0].Protocol = corev1.ProtocolUDP
+		}
+	}
+	dualStack := func(w *world) {
+		status := &w.Service.Status.LoadBalancer
+		status.Ingress = append(status.Ingress, corev1.LoadBalancerIngress{IP: "2001:db8::1"})
+		w.Slices = append(w.Slices, w.Slices[0])
+		w.Slices[1].AddressType = "IPv6"
+	}
+	for _, c := range []struct {
+		name             string
+		pods             int
+		silent, refusing string
+		change           func(*world)
+		outcome          Outcome
+		part             Part
+		text             string
+	}{
+		{"healthy", 3, "", "", nil, Passed, "", "answers this machine on 80/TCP"},
+		{"no route", 3, "address", "", nil, Failed, PartAddress, "route"},
+		{"no ARP", 3, "address", "", onLink, Failed, PartAddress, "ARP"},
+		{"firewall of the owner", 3, "node0", "", nil, Failed, PartNode, "node0"},
+		{"proxy of another node", 3, "", "node2", nil, Failed, PartNode, "node2"},
+		{"a node is off", 2, "node2", "", notReady, Passed, "", ""},
+		{"policy Local", 1, "node1 node2", "", local, Passed, "", ""},
+		{"policy Local and a firewall", 2, "node1 node2", "", local, Failed, PartNode, "passes node1,"},
+		{"tunnel", 3, "tunnel", "", nil, Failed, PartPodNetwork, "share"},
+		{"tunnel and one pod", 1, "tunnel", "", nil, Failed, PartPodNetwork, ""},
+		{"one route between pods", 3, "node1>pod2", "", nil, Failed, PartPodNetwork, "through node1 "},
+		{"policy", 3, ">pod", "", nil, Failed, PartPodAccess, "NetworkPolicy"},
+		{"loopback", 3, "", ">pod", nil, Failed, PartPodAccess, "loopback"},
+		{"loopback in one pod", 3, "", ">pod1", nil, Failed, PartPodAccess, "loopback"},
+		{"wrong targetPort", 3, "", "pod >pod", nil, Failed, PartApplication, "port 8080"},
+		{"one dead server", 3, "", "pod1", nil, Failed, PartApplication, "closed in pod1"},
+		{"no pod", 0, "", ">pod", nil, Failed, PartApplication, "no ready pod"},
+		{"server on the pod's address", 3, "", "pod", nil, Passed, "", ""},
+		{"closed node ports", 3, "node", "", nil, Passed, "", ""},
+		{"outside", 3, "address node kubelet", "", nil, NoVerdict, "", "outside"},
+		{"nodes on a VPN", 3, "address node kubelet", "", onLink, Failed, "", "no node port"},
+		{"no node ports", 3, "address", "", noNodePort, Failed, "", "no node port"},
+		{"unknown pods", 3, ">pod", "", unreadable, Failed, "", "not tried"},
+		{"excluded by ranges", 3, "address", "", ranges(" 10.0.0.0/8"), NoVerdict, "", "SourceRanges"},
+		{"permitted through NAT", 3, "", "", ranges("10.0.0.0/8"), Passed, "", ""},
+		{"permitted by ranges", 3, "address", "", ranges("198.51.100.0/24"), Failed, PartAddress, ""},
+		{"DNS", 3, "", "", udp(53), Passed, "", "53/UDP"},
+		{"other UDP", 3, "", "", udp(123), NoVerdict, "", "only TCP and DNS"},
+		{"machine without IPv6", 3, "2001:db8::1", "", dualStack, Passed, "", "not tried: 80/TCP over IPv6"},
+		{"answers despite a problem", 3, "", "", known, Failed, "", "another machine"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			w := newWorld(3, c.pods)
+			for reply, hops := range map[Reply]string{Silence: c.silent, Refusal: c.refusing} {
+				for hop := range strings.FieldsSeq(hops) {
+					w.broken[hop] = reply
+				}
+			}
+			if c.change != nil {
+				c.change(w)
+			}
+			r := w.test()
+			if r.Outcome != c.outcome || r.Part != c.part || !strings.Contains(r.Verdict+r.Remedy, c.text) {
+				t.Errorf("got %s %q: %s. %s\nwant %s %q: %s",
+					r.Outcome, r.Part, r.Verdict, r.Remedy, c.outcome, c.part, c.text)
+			}
+		})
+	}
+}
+
+func TestASinglePodGetsOneConnectionOnEachWay(t *testing.T) {
+	w := newWorld(3, 1)
+	w.test()
+	if w.connections != 5 {
+		t.Errorf("got %d connections, want 5", w.connections)
+	}
+}
+
+func TestTheSampleOfALargeClusterHasTheOwner(t *testing.T) {
+	w := newWorld(100, 100)
+	slices.Reverse(w.Cluster.Objects.Nodes)
+	w.broken["node0"] = Silence
+	r := w.test()
+	if r.Part != PartNode || len(r.Targets) != 1+2*sampleSize {
+		t.Errorf("got %q from %d targets", r.Verdict, len(r.Targets))
+	}
+	if notes := fmt.Sprint(r.Notes); !strings.Contains(notes, "not tried: 92 of 100 nodes") {
+		t.Errorf("the notes do not name the sample: %s", notes)
+	}
+}
+
+func TestOutages(t *testing.T) {
+	// Each letter is a connection, at intervals of half a second.
+	for series, want := range map[string]string{
+		"......":         "",
+		".xx.....":       "1s/2 ",
+		".x..x.....":     "2s/2 ",
+		"x.....xxx.....": "500ms/1 1.5s/3 ",
+		".xxx":           "ongoing 1s",
+	} {
+		var outages Outages
+		got := ""
+		for i, letter := range series {
+			reply := map[rune]Reply{'.': Answer, 'x': Silence}[letter]
+			if over := outages.Add(time.UnixMilli(500*int64(i)), reply); over != nil {
+				got += fmt.Sprintf("%s/%d ", over.Length.Duration, over.Failed)
+			}
+		}
+		if c := outages.Current; c != nil && c.Ongoing {
+			got += "ongoing " + c.Length.Duration.String()
+		}
+		if got != want {
+			t.Errorf("%s: got %q, want %q", series, got, want)
+		}
+	}
+}

@@ -1,0 +1,211 @@
+package reach
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// Part names where connections fail.
+type Part string
+
+// The parts, from the client to the pod.
+const (
+	PartAddress     Part = "address"    // ARP, the route, or a filter in front of the nodes
+	PartNode        Part = "node"       // the proxy or the firewall of a node
+	PartPodNetwork  Part = "podNetwork" // the way from a node to the pods of another
+	PartPodAccess   Part = "podAccess"  // a policy, or a server that listens only on loopback
+	PartApplication Part = "application"
+)
+
+// skipped is the outcome of a path that no test from this machine could try. Other paths can pass.
+const skipped Outcome = "skipped"
+
+// finding is the result for one path.
+type finding struct {
+	path         string
+	outcome      Outcome
+	part         Part
+	text, remedy string
+}
+
+func wasTried(t *Target) bool         { return t.Tried > 0 }
+func answers(t *Target) bool          { return t.Answered > 0 }
+func fails(t *Target) bool            { return t.Answered < t.Tried }
+func answersSometimes(t *Target) bool { return answers(t) && fails(t) }
+func losesPackets(t *Target) bool     { return t.Answered+t.Refused < t.Tried }
+func replies(t *Target) bool          { return t.Answered+t.Refused > 0 }
+
+func namesOf(all []*Target, matches func(*Target) bool) (out []string) {
+	for _, t := range all {
+		if matches(t) {
+			out = append(out, t.Name)
+		}
+	}
+	return out
+}
+
+func skipAll(all []*Target, why string) {
+	for _, t := range all {
+		t.Skip(why)
+	}
+}
+
+// dropMisleadingResults skips the targets that fail only because of the place or the method of
+// the test. They are tried first, because this machine cannot know about NAT on the way.
+func (p *path) dropMisleadingResults(in Input) {
+	overNetwork := slices.Concat(p.addresses, p.nodes)
+	hasRoute := func(t *Target) bool { return t.Address.IsValid() && in.Source(t.Address).IsValid() }
+	if !slices.ContainsFunc(overNetwork, hasRoute) {
+		skipAll(overNetwork, "this machine has no route")
+	}
+	for _, t := range p.addresses {
+		source := in.Source(t.Address)
+		if wasTried(t) && !answers(t) && excludes(in.Service.Spec.LoadBalancerSourceRanges, source) {
+			t.Skip(fmt.Sprintf("loadBalancerSourceRanges exclude this machine (%s)", source))
+			p.isFiltered = true
+		}
+	}
+	// An address that answers proves that a node forwards, whatever its node port does.
+	if slices.ContainsFunc(p.addresses, answers) && !slices.ContainsFunc(p.nodes, answers) {
+		skipAll(p.nodes, "no node port is open to this machine")
+	}
+	// A port-forward connects to loopback. A server may listen only on the address of its pod.
+	if slices.ContainsFunc(overNetwork, answers) && !slices.ContainsFunc(p.pods, answers) {
+		skipAll(p.pods, "the server does not listen on loopback, as a port-forward needs")
+	}
+}
+
+// excludes follows kube-proxy, which applies only the ranges of the client's IP family.
+func excludes(ranges []string, source netip.Addr) bool {
+	isLimited := false
+	for _, text := range ranges {
+		prefix, err := netip.ParsePrefix(strings.TrimSpace(text))
+		if err != nil || prefix.Addr().BitLen() != source.BitLen() {
+			continue
+		}
+		if prefix.Contains(source) {
+			return false
+		}
+		isLimited = true
+	}
+	return isLimited
+}
+
+func (p *path) failure(part Part, text, remedy string) finding {
+	return finding{p.name, Failed, part, text, remedy}
+}
+
+// judge begins at the pods, because a part also fails when one behind it does.
+func (p *path) judge() finding {
+	reachesNodes := slices.ContainsFunc(slices.Concat(p.nodes, p.kubelets), replies)
+	switch {
+	case p.endpoints.areKnown && p.endpoints.count == 0:
+		return p.failure(PartApplication, "no ready pod has this port",
+			"Check that the pods are Ready, and that the Service's selector and targetPort match them.")
+	case slices.ContainsFunc(p.pods, fails):
+		return p.judgePods()
+	case slices.ContainsFunc(p.nodes, fails) && reachesNodes:
+		return p.judgeNodes()
+	case slices.ContainsFunc(p.addresses, fails):
+		return p.judgeAddresses(reachesNodes)
+	case p.isFiltered:
+		return finding{
+			p.name, NoVerdict, "", "its loadBalancerSourceRanges exclude this machine",
+			"Add this machine to the ranges, or run the test on a machine that they permit.",
+		}
+	case !slices.ContainsFunc(p.addresses, wasTried):
+		return finding{path: p.name, outcome: skipped, text: p.addresses[0].NotTried}
+	}
+	return finding{path: p.name, outcome: Passed}
+}
+
+func (p *path) judgePods() finding {
+	port := p.pods[slices.IndexFunc(p.pods, fails)].Port
+	if !slices.ContainsFunc(p.pods, answers) {
+		return p.failure(PartApplication, fmt.Sprintf("no pod accepts connections on port %d", port),
+			"Compare the Service's targetPort with the port on which the application listens.")
+	}
+	text := fmt.Sprintf("port %d is closed in %s", port, lb.JoinNames(namesOf(p.pods, fails)))
+	return p.failure(PartApplication, text,
+		"Check the application there, and the Service's selector. A readiness probe keeps clients away.")
+}
+
+func (p *path) judgeNodes() finding {
+	const checkPodNetwork = "Check the pod network: its plugin, a firewall for its tunnel " +
+		"(often UDP 8472 or 4789), and NetworkPolicies."
+	failing := lb.JoinNames(namesOf(p.nodes, fails))
+	sometimes := namesOf(p.nodes, answersSometimes)
+	isRefused := !slices.ContainsFunc(p.nodes, losesPackets)
+	switch {
+	case !slices.ContainsFunc(p.nodes, answers):
+		return p.podAccess("no node passes a connection to a pod", isRefused)
+	case len(sometimes) > 0 && (isRefused || p.isLocal):
+		return p.podAccess("some pods accept no connection from "+lb.JoinNames(sometimes), isRefused)
+	case len(sometimes) > 0:
+		text := "only a share of the connections through " + lb.JoinNames(sometimes) + " reaches a pod"
+		return p.failure(PartPodNetwork, text, checkPodNetwork)
+	case !isRefused && p.onlyNodesWithPodsAnswer():
+		return p.failure(PartPodNetwork, "only the node with the pods answers", checkPodNetwork)
+	}
+	remedy := "Check kube-proxy, the firewall and IP forwarding there"
+	lacksPod := func(t *Target) bool { return fails(t) && !p.hasPod(t) }
+	switch {
+	case p.isLocal:
+		remedy += ", and then the pods there"
+	case slices.ContainsFunc(p.nodes, lacksPod):
+		remedy += ", and then the pod network"
+	}
+	return p.failure(PartNode, "no connection passes "+failing+", but other nodes answer", remedy+".")
+}
+
+func (p *path) hasPod(node *Target) bool { return p.endpoints.onNode[lb.NodeName(node.Name)] > 0 }
+
+// onlyNodesWithPodsAnswer needs two failing nodes. A single one may as well have its own fault.
+func (p *path) onlyNodesWithPodsAnswer() bool {
+	contradicts := func(t *Target) bool { return wasTried(t) && answers(t) != p.hasPod(t) }
+	isOneNode := len(p.endpoints.onNode) == 1
+	return isOneNode && len(namesOf(p.nodes, fails)) > 1 && !slices.ContainsFunc(p.nodes, contradicts)
+}
+
+// podAccess describes pods that get no connection from the nodes.
+func (p *path) podAccess(text string, isRefused bool) finding {
+	if !slices.ContainsFunc(p.pods, answers) {
+		return p.failure("", text+", and the pods were not tried",
+			"Check the Service's targetPort, the application, NetworkPolicies and the nodes' firewall.")
+	}
+	remedy := "Look for a NetworkPolicy that drops the connections, and then at the nodes' firewall."
+	if isRefused {
+		remedy = "Check that the server listens on all addresses, not only on loopback. " +
+			"Then look at NetworkPolicies, the nodes' firewall and kube-proxy."
+	}
+	return p.failure(PartPodAccess, text+", although the pods answer a port-forward", remedy)
+}
+
+func (p *path) judgeAddresses(reachesNodes bool) finding {
+	failing := lb.JoinNames(namesOf(p.addresses, fails))
+	text := "connections to " + failing + " fail"
+	if slices.ContainsFunc(p.addresses, answersSometimes) {
+		text = "some " + text
+	}
+	isInside := reachesNodes || p.isOnLink || slices.ContainsFunc(p.addresses, replies)
+	switch {
+	case !isInside:
+		return finding{
+			p.name, NoVerdict, "", "nothing answers, so this machine may be outside the nodes' network",
+			"Run the test on a machine in the network of the clients.",
+		}
+	case !slices.ContainsFunc(p.nodes, answers):
+		return p.failure("", text+", and no node port shows where",
+			"Check ARP or the route for the address, then the nodes' firewall and NetworkPolicies.")
+	}
+	remedy := "Check the router's route to the address, and filters between this machine and the nodes."
+	if p.isOnLink {
+		remedy = `Check who answers ARP or NDP, with "kubectl herald doctor --from-lan". ` +
+			"Then look for a filter in front of the nodes."
+	}
+	return p.failure(PartAddress, "the nodes answer, but "+text, remedy)
+}
