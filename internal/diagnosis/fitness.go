@@ -61,7 +61,7 @@ func (d *Diagnosis) commandFor(reason lb.Reason) string {
 	if reason == lb.NodeNetworkUnavailable {
 		return "kubectl describe nodes"
 	}
-	return GetCommand(d.Namespace, "configurationstates -o yaml")
+	return GetCommand(d.Namespace, "configurationstates.metallb.io -o yaml")
 }
 
 // surveyedNodes returns the nodes that have a report or are known to be up, sorted.

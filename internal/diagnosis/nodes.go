@@ -175,7 +175,7 @@ func (d *Diagnosis) summarizeReports(reason lb.Reason, nodes []lb.NodeName) []Pr
 	if len(messages) == 0 {
 		return nil
 	}
-	command := GetCommand(d.Namespace, "configurationstates")
+	command := GetCommand(d.Namespace, "configurationstates.metallb.io")
 	return []Problem{NewProblem(string(reason), FirstOf(messages[0], len(messages)), command)}
 }
 

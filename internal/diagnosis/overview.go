@@ -113,7 +113,7 @@ func (d *Diagnosis) configProblems() []Problem {
 		}
 		if layer2, bgp := AdvertisementsOf(p.Name, d.View.Config); len(layer2)+len(bgp) == 0 && p.Nodes == nil && !d.HasInvalidAdvertisement(p.Name) {
 			message := fmt.Sprintf("no advertisement selects IPAddressPool %s, so no node announces its addresses", p.Name)
-			out = append(out, NewProblem(string(lb.NoMatchingAdvertisement), message, GetCommand(d.Namespace, "l2advertisements,bgpadvertisements")))
+			out = append(out, NewProblem(string(lb.NoMatchingAdvertisement), message, GetCommand(d.Namespace, "l2advertisements.metallb.io,bgpadvertisements.metallb.io")))
 		}
 	}
 	return out

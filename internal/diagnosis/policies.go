@@ -39,7 +39,7 @@ func (p Policies) Problems(c Cluster) (out []Problem) {
 	switch {
 	case len(c.MissingGuards) > 0 && !c.hasOldConditions():
 		for _, message := range c.MissingGuards {
-			out = append(out, NewProblem(string(lb.GuardMissing), message, GetCommand(c.Namespace, "configurationstate controller -o yaml")))
+			out = append(out, NewProblem(string(lb.GuardMissing), message, GetCommand(c.Namespace, "configurationstate.metallb.io controller -o yaml")))
 		}
 	case p.Controller == Unconfined:
 		out = append(out, Problem{

@@ -48,14 +48,11 @@ func argumentsOfKubectl(line string) (arguments []string) {
 	return arguments
 }
 
-// filesWithCommands returns the documents and the programs.
+// filesWithCommands returns the documents, the programs, and the recorded output of the plugin.
 func filesWithCommands(t *testing.T) []string {
 	t.Helper()
 	files := append(markdownFiles(t), "Makefile")
 	collect := func(file string, entry fs.DirEntry, err error) error {
-		if filepath.Base(file) == "testdata" {
-			return fs.SkipDir
-		}
 		if err == nil && entry.Type().IsRegular() && !strings.HasSuffix(file, "_test.go") {
 			files = append(files, file)
 		}
