@@ -37,6 +37,8 @@ type app struct {
 	addresses func() []netip.Prefix
 	// askNetwork finds out which addresses answer this machine.
 	askNetwork func(ctx context.Context, network netip.Prefix, nodes, addresses []netip.Addr) proposal.Answers
+	// askDHCP sends a DISCOVER. Only main sets it, so that no unit test broadcasts on a real link.
+	askDHCP func(ctx context.Context, network netip.Prefix, address netip.Addr) map[netip.Addr]netip.Addr
 
 	// connect returns a client with the permissions of the user.
 	connect func() (client.WithWatch, error)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/diagnosis/arpquery"
 	"github.com/herald-lb/herald/internal/diagnosis/connect"
+	"github.com/herald-lb/herald/internal/diagnosis/dhcpquery"
 	"github.com/herald-lb/herald/internal/diagnosis/proposal"
 )
 
@@ -34,12 +35,7 @@ func askNetwork(ctx context.Context, network netip.Prefix, nodes, addresses []ne
 
 // askOnLink returns false if this machine is in another network, or may not open raw sockets.
 func askOnLink(network netip.Prefix, addresses []netip.Addr) (proposal.Answers, bool) {
-	links, _ := net.Interfaces()
-	for _, link := range links {
-		networks, _ := arpquery.Networks(link.Name)
-		if !slices.Contains(networks, network) || link.Flags&net.FlagBroadcast == 0 {
-			continue
-		}
+	for _, link := range linksIn(network) {
 		machines, err := arpquery.Ask(link.Name, addresses)
 		if err != nil {
 			continue
@@ -52,6 +48,26 @@ func askOnLink(network netip.Prefix, addresses []netip.Addr) (proposal.Answers, 
 		return proposal.Answers{Used: used, Method: protocol + " on " + link.Name}, true
 	}
 	return proposal.Answers{}, false
+}
+
+// askDHCP returns no offer if this machine is in another network, or may not open packet sockets.
+func askDHCP(ctx context.Context, network netip.Prefix, address netip.Addr) map[netip.Addr]netip.Addr {
+	for _, link := range linksIn(network) {
+		offers, err := dhcpquery.Ask(ctx, link.Name, []netip.Addr{address})
+		if err == nil {
+			return offers
+		}
+	}
+	return nil
+}
+
+// linksIn returns the links on which this machine can broadcast into a network.
+func linksIn(network netip.Prefix) []net.Interface {
+	links, _ := net.Interfaces()
+	return slices.DeleteFunc(links, func(link net.Interface) bool {
+		networks, _ := arpquery.Networks(link.Name)
+		return !slices.Contains(networks, network) || link.Flags&net.FlagBroadcast == 0
+	})
 }
 
 // askWithTCP also asks some nodes. If nothing answers, silence says nothing about an address.

@@ -13,6 +13,7 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/diagnosis/arpquery"
 	"github.com/herald-lb/herald/internal/diagnosis/clusterreader"
+	"github.com/herald-lb/herald/internal/diagnosis/dhcpquery"
 	"github.com/herald-lb/herald/internal/diagnosis/doctor"
 	"github.com/herald-lb/herald/internal/lb"
 )
@@ -27,13 +28,19 @@ func doctorCommand(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if link != "" {
+				surroundings.DHCP = sampleDHCP(cmd.Context(), link, d)
+			}
+			if err := cmd.Context().Err(); err != nil {
+				return err
+			}
 			surroundings.Addresses = a.addresses()
 			checkup := doctor.Examine(d, surroundings)
 			problem := slices.ContainsFunc(checkup.Checks, func(c doctor.Check) bool { return len(c.Problems) > 0 })
 			return printAnswer(a, checkup, printCheckup, problem)
 		},
 	}
-	command.Flags().StringVar(&link, "from-lan", "", "send ARP and NDP requests on this local interface, such as eth0, to see who answers for each address (needs root)")
+	command.Flags().StringVar(&link, "from-lan", "", "ask on this local interface, such as eth0, who answers for each address, and whether DHCP offers addresses of pools (needs root)")
 	return command
 }
 
@@ -66,6 +73,24 @@ func askLAN(link string, c diagnosis.Cluster) (map[netip.Addr][]string, error) {
 	return arpquery.Ask(link, slices.DeleteFunc(slices.Compact(all), func(a netip.Addr) bool {
 		return !slices.ContainsFunc(networks, func(n netip.Prefix) bool { return n.Contains(a) })
 	}))
+}
+
+// sampleDHCP asks DHCP for some addresses of the pools. It returns nil if none is on the link.
+func sampleDHCP(ctx context.Context, link string, d *diagnosis.Diagnosis) *doctor.DHCP {
+	networks, err := arpquery.Networks(link)
+	if err != nil {
+		return &doctor.DHCP{Err: err}
+	}
+	var used []netip.Addr
+	for _, s := range d.Services {
+		used = append(used, s.Addresses...)
+	}
+	sample := doctor.DHCPSample(d.View.Config.Pools, used, networks)
+	if len(sample) == 0 {
+		return nil
+	}
+	offers, err := dhcpquery.Ask(ctx, link, sample)
+	return &doctor.DHCP{Offers: offers, Err: err}
 }
 
 // thisNode returns the node on which the plugin runs, or "".

@@ -34,7 +34,8 @@ func initCommand(a *app) *cobra.Command {
 		Short: "Print a pool and an advertisement that fit the networks of the nodes",
 		Long: "Print a pool and an advertisement that fit the networks of the nodes. The command changes nothing.\n\n" +
 			"It leaves out the addresses of the cluster, those of other pools, and those that answer this machine. It asks with ARP and NDP if it\n" +
-			"runs as root in the nodes' network, and otherwise with TCP connections. It cannot see the DHCP range.\n" +
+			"runs as root in the nodes' network, and otherwise with TCP connections. As root there, it also asks the DHCP server\n" +
+			"for a few addresses, without taking a lease, and avoids a range with an offered address. That can miss an overlap.\n" +
 			"The objects go to the standard output, and the explanations to the standard error.",
 		Example: "  kubectl herald init\n  kubectl herald init | kubectl apply -f -\n  kubectl herald init --network 192.168.40.0/24 --size 5",
 		Args:    cobra.NoArgs,
@@ -44,7 +45,7 @@ func initCommand(a *app) *cobra.Command {
 	flags.StringSliceVar(&o.networks, "network", nil, "network of the nodes that gets a pool, even if it has one (default: the main networks)")
 	flags.IntVar(&o.wish.Size, "size", 0, "number of addresses in each range (default: 20, or a quarter of a small network)")
 	flags.BoolVar(&o.wish.NodeAddresses, "node-addresses", false, "propose the nodes' own addresses, as clouds need")
-	flags.BoolVar(&o.probe, "probe", true, "send packets to the addresses, to see whether machines use them")
+	flags.BoolVar(&o.probe, "probe", true, "send packets to see whether machines use the addresses, or DHCP offers them")
 	flags.DurationVar(&o.wait, "wait", time.Minute, "how long to wait for speakers that have not reported their networks")
 	command.MarkFlagsMutuallyExclusive("node-addresses", "network")
 	command.MarkFlagsMutuallyExclusive("node-addresses", "size")
@@ -146,6 +147,11 @@ func (o initOptions) wishOf(ctx context.Context, a *app) (proposal.Wish, error) 
 			return proposal.Answers{Obstacle: "--probe is false"}
 		}
 		return a.askNetwork(ctx, network, nodes, addresses)
+	}
+	if o.probe && a.askDHCP != nil {
+		wish.AskDHCP = func(network netip.Prefix, address netip.Addr) map[netip.Addr]netip.Addr {
+			return a.askDHCP(ctx, network, address)
+		}
 	}
 	return wish, nil
 }

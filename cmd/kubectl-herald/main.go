@@ -32,7 +32,9 @@ func main() {
 	log.SetLogger(logr.Discard())
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	streams := genericiooptions.IOStreams{In: os.Stdin, Out: os.Stdout, ErrOut: os.Stderr}
-	status := run(ctx, newApp(streams), os.Args[1:])
+	a := newApp(streams)
+	a.askDHCP = askDHCP
+	status := run(ctx, a, os.Args[1:])
 	stop()
 	os.Exit(status)
 }

@@ -19,7 +19,7 @@ func TestWithInit(t *testing.T) {
 		must.Succeed(c.t, herald.InstallLight(c.ctx, c.Lab, root))
 		c.await("kubectl herald status", "kubectl herald init")
 		c.checkThatInitAvoidsMachines()
-		c.run("kubectl herald init > "+file, "cannot see the DHCP range")
+		c.run("kubectl herald init > "+file, "cannot see the whole DHCP range")
 		if pools := c.run("kubectl get ipaddresspools,l2advertisements --all-namespaces --output name"); pools != "" {
 			c.t.Fatalf("init has created %s", pools)
 		}

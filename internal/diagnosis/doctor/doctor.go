@@ -44,6 +44,8 @@ type Surroundings struct {
 	Heartbeats []coordinationv1.Lease
 	// LAN maps each IP address that this machine queried with ARP or NDP to the MAC addresses that answered.
 	LAN map[netip.Addr][]string
+	// DHCP is nil if this machine has not asked.
+	DHCP *DHCP
 	// ThisNode is the node on which kubectl herald runs, or "" if this machine is not a node.
 	ThisNode lb.NodeName
 	// Addresses are the addresses of this machine, with the prefix lengths of their networks.
@@ -108,6 +110,7 @@ func Examine(d *diagnosis.Diagnosis, s Surroundings) Checkup {
 		checkClocks(s.Heartbeats),
 		needs(d, checkLAN(d, s), "Service", "Node", "ServiceL2Status"),
 	)
+	out.Checks = append(out.Checks, checkDHCP(d.View.Config.Pools, s.DHCP)...)
 	out.Checks = append(out.Checks, ciliumChecks...)
 	out.Checks = append(out.Checks, checkFound(d)...)
 	out.Checks = append(out.Checks, checkAPIAddresses(d.Cluster)...)

@@ -16,7 +16,7 @@ const (
 	MaxProposed = 200
 	// maxCandidates limits the addresses of a network that are considered, and askedAtOnce those in one question.
 	maxCandidates, askedAtOnce = 1024, 32
-	// keptForRouters is the number of addresses at the end of a large IPv4 network, the broadcast address included, that routers often have.
+	// keptForRouters is the number of addresses at each end of a large IPv4 network, the outermost included, that routers often have.
 	keptForRouters = 5
 )
 
@@ -81,17 +81,30 @@ func rangesOfPools(d *diagnosis.Diagnosis) (out []lb.Range) {
 
 func hostBits(network netip.Prefix) int { return network.Addr().BitLen() - network.Bits() }
 
-// candidates returns addresses that are not taken, the highest first: DHCP ranges and fixed addresses of servers are more often low.
-func candidates(network netip.Prefix, taken *netipx.IPSet) (out []netip.Addr) {
-	a := highestCandidate(network)
+// highCandidates returns addresses that are not taken, the highest first: DHCP ranges and fixed addresses of servers are more often low.
+func highCandidates(network netip.Prefix, taken *netipx.IPSet) []netip.Addr {
+	return candidates(network, taken, highestCandidate(network), netip.Addr.Prev)
+}
+
+// lowCandidates returns addresses that are not taken, the lowest first.
+func lowCandidates(network netip.Prefix, taken *netipx.IPSet) []netip.Addr {
+	a := network.Addr()
+	for range keptAtEnds(network) {
+		a = a.Next()
+	}
+	return candidates(network, taken, a, netip.Addr.Next)
+}
+
+func candidates(network netip.Prefix, taken *netipx.IPSet, a netip.Addr, step func(netip.Addr) netip.Addr) (out []netip.Addr) {
+	usable := netipx.IPRangeFrom(network.Addr().Next(), highestCandidate(network))
 	for range maxCandidates {
-		if !network.Contains(a) || a == network.Addr() {
+		if !usable.Contains(a) {
 			break
 		}
 		if !taken.Contains(a) && !lb.IsBuggyIP(a) {
 			out = append(out, a)
 		}
-		a = a.Prev()
+		a = step(a)
 	}
 	return out
 }
@@ -101,13 +114,17 @@ func highestCandidate(network netip.Prefix) netip.Addr {
 		return netipx.PrefixLastIP(netip.PrefixFrom(network.Addr(), 112))
 	}
 	a := netipx.PrefixLastIP(network)
-	if hostBits(network) < 7 {
-		return a.Prev()
-	}
-	for range keptForRouters {
+	for range keptAtEnds(network) {
 		a = a.Prev()
 	}
 	return a
+}
+
+func keptAtEnds(network netip.Prefix) int {
+	if hostBits(network) < 7 {
+		return 1
+	}
+	return keptForRouters
 }
 
 // defaultSize leaves three quarters of a small network to other machines.
@@ -116,7 +133,7 @@ func defaultSize(network netip.Prefix) int {
 	return min(usual, max(1, 1<<min(hostBits(network), 8)/4))
 }
 
-// findRange returns consecutive addresses that do not answer, the highest first. If there are fewer than "size", it returns as many as possible.
+// findRange returns consecutive addresses that do not answer, in the order of "free". If there are fewer than "size", it returns as many as possible.
 // It asks no further than it must.
 func findRange(n nodeNetwork, free []netip.Addr, size int, ask AskFunc) (best []netip.Addr, all Answers) {
 	var run []netip.Addr
@@ -130,7 +147,7 @@ func findRange(n nodeNetwork, free []netip.Addr, size int, ask AskFunc) (best []
 			if slices.Contains(all.Used, a) {
 				continue
 			}
-			if len(run) > 0 && run[len(run)-1].Prev() != a {
+			if len(run) > 0 && !adjacent(run[len(run)-1], a) {
 				run = nil
 			}
 			run = append(run, a)
@@ -143,4 +160,10 @@ func findRange(n nodeNetwork, free []netip.Addr, size int, ask AskFunc) (best []
 		}
 	}
 	return best, all
+}
+
+func adjacent(a, b netip.Addr) bool { return a.Next() == b || a.Prev() == b }
+
+func rangeOf(run []netip.Addr) lb.Range {
+	return lb.Range{First: slices.MinFunc(run, netip.Addr.Compare), Last: slices.MaxFunc(run, netip.Addr.Compare)}
 }

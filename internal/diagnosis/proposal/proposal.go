@@ -1,7 +1,8 @@
 // Package proposal finds the pools that "kubectl herald init" proposes.
 //
 // [Propose] groups the networks that the speakers report into LANs (lans.go), and looks for an unused
-// range in each (freerange.go). Its notes tell the user why, and what Herald cannot know.
+// range in each (freerange.go) that DHCP does not offer (dhcp.go). Its notes tell the user why,
+// and what Herald cannot know.
 //
 // The package is pure: it asks the network only through the functions in a [Wish].
 package proposal
@@ -31,6 +32,8 @@ type Wish struct {
 	// Own are the addresses of the user's machine.
 	Own []netip.Prefix
 	Ask AskFunc
+	// AskDHCP may be nil.
+	AskDHCP AskDHCPFunc
 }
 
 // Proposal holds the objects that a cluster lacks to serve Services, and explains them.
@@ -122,7 +125,9 @@ func (p *proposer) addWishedNetworks() error {
 	}
 	lans, unused := groupLANs(wanted, nil)
 	for _, l := range lans {
-		p.addPool(l)
+		if _, err := p.addPool(l); err != nil {
+			return err
+		}
 	}
 	if len(unused) > 0 {
 		p.note("A pool gets one network of each IP family. Run init again for %s.", describeNetworks(unused))
@@ -152,8 +157,15 @@ func (p *proposer) addMainNetworks() error {
 			unused = append(unused, l...)
 			continue
 		}
-		hasPool := p.keepPools(l) || p.addPool(l)
-		served = served || hasPool
+		if p.keepPools(l) {
+			served = true
+			continue
+		}
+		added, err := p.addPool(l)
+		if err != nil {
+			return err
+		}
+		served = served || added
 	}
 	if len(unused) > 0 {
 		p.note("The nodes are also in %s. For a pool there, add --network and that network.", describeNetworks(unused))
@@ -215,20 +227,23 @@ func (p *proposer) addPresent(pool lb.PoolName) {
 }
 
 // addPool returns false if the first network of the LAN has no free address.
-func (p *proposer) addPool(l lan) bool {
+func (p *proposer) addPool(l lan) (bool, error) {
 	name := freeName("lan", func(name string) bool { return p.hasPool(name) || p.hasAdvertisement(name) })
 	pool := ProposedPool{Name: name, Advertisement: name}
 	for i, n := range l {
 		size := cmp.Or(p.wish.Size, defaultSize(n.prefix))
-		found, answers := findRange(n, candidates(n.prefix, p.taken), size, p.wish.Ask)
+		found, answers, err := p.findOutsideDHCP(n, size)
+		if err != nil {
+			return false, err
+		}
 		if len(found) == 0 {
 			p.noteFull(n, answers)
 			if i == 0 {
-				return false
+				return false, nil
 			}
 			continue
 		}
-		text := lb.Range{First: found[len(found)-1], Last: found[0]}.String()
+		text := rangeOf(found).String()
 		pool.Ranges = append(pool.Ranges, text)
 		p.note("Pool %s gets %s (%s) in %s, the network of %s.", name, text, diagnosis.Count(len(found), "address", "addresses"), n.prefix, lb.JoinNames(n.nodes()))
 		if len(found) < p.wish.Size {
@@ -240,7 +255,7 @@ func (p *proposer) addPool(l lan) bool {
 		}
 	}
 	p.Pools = append(p.Pools, pool)
-	return true
+	return true, nil
 }
 
 func (p *proposer) noteFull(n nodeNetwork, a Answers) {
@@ -293,7 +308,7 @@ func (p *proposer) addCaveats() {
 		p.note("A Service may get an address from any pool. To choose one, annotate the Service with metallb.io/address-pool.")
 	}
 	if len(withRanges) > 0 {
-		p.note("Herald cannot see the DHCP range, or machines that are off. Check in your router that DHCP does not give out these addresses.")
+		p.note("Herald cannot see the whole DHCP range, or machines that are off. Check in your router that DHCP does not give out these addresses.")
 		p.note("Before Herald assigns an address, a node asks again whether a machine uses it.")
 		p.note("Most clouds drop packets for addresses that they have not assigned. There, add --node-addresses.")
 	}

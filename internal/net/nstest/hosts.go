@@ -4,6 +4,7 @@ import (
 	"os/exec"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 )
@@ -52,7 +53,30 @@ func (n Neighbor) IP(t *testing.T, arguments string) string {
 
 // Succeeds runs a command in the namespace of the Neighbor, and reports whether its exit code is 0.
 func (n Neighbor) Succeeds(command string) bool {
-	return exec.Command("nsenter", append([]string{"--net", "--target", n.pid}, strings.Fields(command)...)...).Run() == nil
+	return n.command(command).Run() == nil
+}
+
+// Start runs a server in the namespace of the Neighbor, until the test ends or calls stop, which
+// returns the output.
+func (n Neighbor) Start(t *testing.T, command string) (stop func() string) {
+	t.Helper()
+	var output strings.Builder
+	server := n.command(command)
+	server.Stdout, server.Stderr = &output, &output
+	if err := server.Start(); err != nil {
+		t.Fatal(err)
+	}
+	stop = sync.OnceValue(func() string {
+		_ = server.Process.Kill()
+		_ = server.Wait()
+		return output.String()
+	})
+	t.Cleanup(func() { t.Logf("%s:\n%s", command, stop()) })
+	return stop
+}
+
+func (n Neighbor) command(line string) *exec.Cmd {
+	return exec.Command("nsenter", append([]string{"--net", "--target", n.pid}, strings.Fields(line)...)...)
 }
 
 func run(t *testing.T, command string) string {

@@ -12,10 +12,13 @@ import (
 
 const childVariable = "HERALD_TEST_IN_NAMESPACE"
 
+// Inside reports whether this process is the child that [Main] has started.
+func Inside() bool { return os.Getenv(childVariable) != "" }
+
 // Main is for TestMain, and does not return. It runs the tests in a child process with a new network namespace, so that
 // all threads of the tests are in that namespace.
 func Main(run func() (code int)) {
-	if os.Getenv(childVariable) != "" {
+	if Inside() {
 		os.Exit(run())
 	}
 	child := exec.Command(os.Args[0], os.Args[1:]...)
