@@ -1,6 +1,7 @@
 package bfd
 
 import (
+	"bufio"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,7 +10,6 @@ import (
 	"maps"
 	"os"
 	"os/exec"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -17,7 +17,6 @@ import (
 
 	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
-	"golang.org/x/sys/unix"
 
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/wake"
@@ -136,32 +135,28 @@ func (p *Process) run(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("start BFD process: %w", err)
 	}
-	if err := p.startRealtime(cmd); err != nil {
+	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("start BFD process: %w", err)
 	}
 	var writer sync.WaitGroup
 	writer.Go(func() { p.writeSessions(ctx, in) })
-	err = p.readReports(out)
+	reports := bufio.NewReader(out)
+	p.raisePriority(cmd.Process.Pid, reports)
+	err = p.readReports(reports)
 	cancel()
 	writer.Wait()
 	return errors.Join(err, cmd.Wait())
 }
 
-// startRealtime starts a process with real-time priority (SCHED_RR, see sched(7)), which needs
-// CAP_SYS_NICE. All threads of the process inherit the priority from the thread that starts the process. A
-// nice value would not help: it applies only within the container's own control group. SCHED_FIFO is unsuitable because it has
-// no time slices: one thread of Go's garbage collector could wait forever for another thread.
-func (p *Process) startRealtime(cmd *exec.Cmd) error {
-	started := make(chan error)
-	go func() {
-		runtime.LockOSThread() // never unlocked: the runtime must not reuse a real-time thread
-		err := unix.SchedSetAttr(0, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_RR, Priority: 1}, 0)
-		if err != nil {
-			level.Warn(p.logger).Log("msg", "BFD runs without real-time priority; sessions may go down while all CPUs are busy", "error", err)
-		}
-		started <- cmd.Start()
-	}()
-	return <-started
+// raisePriority waits for the first report of the child. The start of a program takes much CPU
+// time. With real-time priority, that can keep a node with one slow CPU from answering pings.
+func (p *Process) raisePriority(pid int, reports *bufio.Reader) {
+	if _, err := reports.Peek(1); err != nil {
+		return // readReports gets the error, too
+	}
+	if err := setRealtime(pid); err != nil {
+		level.Warn(p.logger).Log("msg", "BFD runs without real-time priority; sessions may go down while all CPUs are busy", "error", err)
+	}
 }
 
 // writeSessions sends the wanted sessions to the child process whenever they change.

@@ -62,8 +62,8 @@ func startLab(t *testing.T, options lab.Options) *lab.Lab {
 	}
 	must.Succeed(t, err)
 	if options.ProxyMode == lab.IPVS {
-		// A busy guest can answer no ping for longer than a failover takes.
-		const tolerance = "metallb.io/pause-tolerance=3s"
+		// This is the default on virtual machines. A speaker does not recognize a guest as one.
+		const tolerance = "metallb.io/pause-tolerance=1s"
 		must.Get(l.Exec(t.Context(), lab.Control, "kubectl", "annotate", "nodes", "--all", tolerance))(t)
 	}
 	return l
