@@ -54,7 +54,7 @@ func (w *outageWatch) watch(ctx context.Context, t *reach.Target, interval time.
 			fmt.Fprintf(w.app.ErrOut, "%s  %s does not answer\n", start.Format(time.TimeOnly), t.Address)
 			w.mu.Unlock()
 		}
-		if over := outages.Add(start, reply); over != nil {
+		if over := outages.Add(start, reply == reach.Answer); over != nil {
 			report(*over)
 		}
 	})

@@ -49,6 +49,9 @@ func testCommand(a *app) *cobra.Command {
 			"  kubectl herald test web --watch",
 		ValidArgsFunction: completeServices(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("interval") && !o.watch {
+				return errors.New("--interval: it needs --watch")
+			}
 			return testServices(cmd.Context(), a, o, serviceArguments(args))
 		},
 	}
@@ -168,7 +171,7 @@ func (a *app) testInput(
 	err := r.List(ctx, &list, client.InNamespace(svc.Namespace), ofService)
 	return reach.Input{
 		Cluster: r.Cluster, Service: svc, Slices: list.Items, Why: d.Why(clusterreader.Service(svc)),
-		Own: a.addresses(), Source: connect.Source,
+		Dead: d.Survey.Dead, Own: a.addresses(), Source: connect.Source,
 	}, err
 }
 
@@ -196,7 +199,7 @@ func printTests(p printer, answer testAnswer) {
 		p.problem = r.Outcome != reach.Passed
 		p.verdict(r.Verdict)
 		p.advice(diagnosis.Problem{Remedy: r.Remedy}, "")
-		p.table([]string{"PART", "NAME", "PORT", "ANSWERED"}, targetRows(r.Targets))
+		p.table([]string{"PART", "NAME", "PORT", "EACH ANSWERED"}, targetRows(r.Targets))
 		p.notes(r.Notes)
 		p.unreadable(r.Unreadable)
 	}
@@ -233,6 +236,9 @@ func describeReplies(t *reach.Target) string {
 	text := fmt.Sprintf("%d of %d", t.Answered, t.Tried)
 	if t.Refused > 0 {
 		text += fmt.Sprintf(", %d refused", t.Refused)
+	}
+	if t.Late > 0 {
+		text += fmt.Sprintf(", %d late", t.Late)
 	}
 	return text
 }

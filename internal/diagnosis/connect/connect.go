@@ -21,6 +21,8 @@ import (
 const (
 	// timeout allows for one lost packet.
 	timeout = 2500 * time.Millisecond
+	// onTime ends just before TCP sends its first packet again (RFC 6298, section 2.1).
+	onTime = 900 * time.Millisecond
 	// spacing keeps the connections to one target from filling a short listen queue.
 	spacing = 25 * time.Millisecond
 	// windowsRefused is WSAECONNREFUSED.
@@ -60,8 +62,11 @@ func once(ctx context.Context, t *reach.Target, limit time.Duration) reach.Reply
 	if t.Protocol == corev1.ProtocolUDP {
 		exchange = queryDNS
 	}
+	start := time.Now()
 	err := exchange(ctx, netip.AddrPortFrom(t.Address, t.Port))
 	switch {
+	case err == nil && time.Since(start) > onTime:
+		return reach.LateAnswer
 	case err == nil:
 		return reach.Answer
 	case IsRefusal(err):

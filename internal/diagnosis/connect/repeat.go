@@ -7,15 +7,12 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis/reach"
 )
 
-const (
-	// repeatTimeout ends before TCP sends its first packet again, which would hide a short outage.
-	repeatTimeout = 900 * time.Millisecond
-	// maxBacklog limits the connections whose replies are not reported yet.
-	maxBacklog = 1024
-)
+// maxBacklog limits the connections whose replies are not reported yet.
+const maxBacklog = 1024
 
 // Repeat opens a connection at each interval until ctx ends. It reports them in the order of their
-// start. A report may take seconds without delaying the next connections.
+// start. A report may take seconds without delaying the next connections. A connection fails if
+// its first packet is lost, because a second one would hide a short outage.
 func Repeat(ctx context.Context, t *reach.Target, interval time.Duration, report func(time.Time, reach.Reply)) {
 	type attempt struct {
 		start time.Time
@@ -34,7 +31,7 @@ func Repeat(ctx context.Context, t *reach.Target, interval time.Duration, report
 			}
 			a := attempt{time.Now(), make(chan reach.Reply, 1)}
 			// An interrupted connection would look like an outage.
-			go func() { a.reply <- once(context.WithoutCancel(ctx), t, repeatTimeout) }()
+			go func() { a.reply <- once(context.WithoutCancel(ctx), t, onTime) }()
 			attempts <- a
 		}
 	}()

@@ -33,14 +33,14 @@ type Outages struct {
 }
 
 // Add takes the connections in the order of their start. It returns an outage that is now over.
-func (o *Outages) Add(start time.Time, reply Reply) (over *Outage) {
-	if reply != Answer && o.Current == nil {
+func (o *Outages) Add(start time.Time, answered bool) (over *Outage) {
+	if !answered && o.Current == nil {
 		o.Current = &Outage{Start: start}
 	}
 	c := o.Current
 	switch {
 	case c == nil:
-	case reply != Answer:
+	case !answered:
 		c.Failed++
 		c.Ongoing = true
 		c.Length.Duration = start.Sub(c.Start)

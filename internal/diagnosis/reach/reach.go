@@ -1,6 +1,7 @@
 package reach
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -18,6 +19,8 @@ type Input struct {
 	Service *corev1.Service
 	Slices  []discoveryv1.EndpointSlice
 	Why     diagnosis.Explanation
+	// Dead has the nodes that do not answer the speakers.
+	Dead map[lb.NodeName]bool
 	// Own has the addresses of this machine, with their networks.
 	Own []netip.Prefix
 	// Source returns the address from which this machine would connect. Without a route, the
@@ -109,7 +112,11 @@ func (in Input) sumUp(findings []finding) Result {
 		f := with[Failed][0]
 		r := Result{Outcome: Failed, Part: f.part, Remedy: f.remedy}
 		r.Verdict = fmt.Sprintf("%s fails on %s: %s", name, f.path, f.text)
-		if known != nil {
+		switch {
+		case known != nil && f.part == PartAddress: // announcing is Herald's part, so it knows best
+			r.Verdict += "; " + known.Message
+			r.Remedy = cmp.Or(known.Remedy, f.remedy)
+		case known != nil:
 			r.Notes = []diagnosis.Problem{*known}
 		}
 		return r

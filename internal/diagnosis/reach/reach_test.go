@@ -93,6 +93,7 @@ func TestVerdicts(t *testing.T) {
 	onLink := func(w *world) { w.Own = []netip.Prefix{netip.MustParsePrefix("192.0.2.9/24")} }
 	noNodePort := func(w *world) { w.Service.Spec.Ports[0].NodePort = 0 }
 	notReady := func(w *world) { w.Cluster.Ready["node2"] = false }
+	dead := func(w *world) { w.Dead = map[lb.NodeName]bool{"node2": true} }
 	known := func(w *world) { w.Why.Problem = &diagnosis.Problem{Message: "another machine answers"} }
 	unreadable := func(w *world) { w.Cluster.Unreadable = []diagnosis.Unreadable{{Kind: "EndpointSlice"}} }
 	ranges := func(r string) func(*world) {
@@ -124,9 +125,13 @@ func TestVerdicts(t *testing.T) {
 		{"no ARP", 3, "address", "", onLink, Failed, PartAddress, "ARP"},
 		{"firewall of the owner", 3, "node0", "", nil, Failed, PartNode, "node0"},
 		{"proxy of another node", 3, "", "node2", nil, Failed, PartNode, "node2"},
+		{"a node forwards nothing", 3, "node1 >pod1", "", nil, Failed, PartNode, "passes node1,"},
+		{"the owner filters the port", 3, "address", "", onLink, Failed, PartAddress, "firewall of node0"},
+		{"a known cause", 3, "address", "", known, Failed, PartAddress, "another machine"},
+		{"a node has just died", 2, "node2", "", dead, Passed, "", ""},
 		{"a node is off", 2, "node2", "", notReady, Passed, "", ""},
 		{"policy Local", 1, "node1 node2", "", local, Passed, "", ""},
-		{"policy Local and a firewall", 2, "node1 node2", "", local, Failed, PartNode, "passes node1,"},
+		{"policy Local and a firewall", 2, "node1 node2", "", local, Failed, PartNode, "passes node1;"},
 		{"tunnel", 3, "tunnel", "", nil, Failed, PartPodNetwork, "share"},
 		{"tunnel and one pod", 1, "tunnel", "", nil, Failed, PartPodNetwork, ""},
 		{"one route between pods", 3, "node1>pod2", "", nil, Failed, PartPodNetwork, "through node1 "},
@@ -169,6 +174,26 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
+func TestLateAnswersFailOnlyIfTheyRepeat(t *testing.T) {
+	for lateRounds, want := range map[int]Outcome{1: Passed, 2: Failed} {
+		round := 0
+		r := Test(newWorld(3, 3).Input, func(targets []*Target) {
+			round++
+			for _, target := range targets {
+				if target.Kind == Address && round <= lateRounds {
+					target.Record(LateAnswer)
+				}
+				for target.Wanted > 0 {
+					target.Record(Answer)
+				}
+			}
+		})
+		if r.Outcome != want {
+			t.Errorf("late in %d rounds: got %q, want %s", lateRounds, r.Verdict, want)
+		}
+	}
+}
+
 func TestASinglePodGetsOneConnectionOnEachWay(t *testing.T) {
 	w := newWorld(3, 1)
 	w.test()
@@ -202,8 +227,7 @@ func TestOutages(t *testing.T) {
 		var outages Outages
 		got := ""
 		for i, letter := range series {
-			reply := map[rune]Reply{'.': Answer, 'x': Silence}[letter]
-			if over := outages.Add(time.UnixMilli(500*int64(i)), reply); over != nil {
+			if over := outages.Add(time.UnixMilli(500*int64(i)), letter == '.'); over != nil {
 				got += fmt.Sprintf("%s/%d ", over.Length.Duration, over.Failed)
 			}
 		}

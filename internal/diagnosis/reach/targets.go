@@ -47,8 +47,12 @@ type Target struct {
 	Tried    int `json:"tried"`
 	Answered int `json:"answered"`
 	Refused  int `json:"refused,omitempty"`
+	// Late counts the answers that came only after a packet was sent again.
+	Late int `json:"late,omitempty"`
 	// NotTried says why the target has no result.
 	NotTried string `json:"notTried,omitempty"`
+
+	lateFails bool
 }
 
 // Reply is the result of one connection.
@@ -58,6 +62,7 @@ type Reply int
 const (
 	Silence Reply = iota
 	Refusal
+	LateAnswer
 	Answer
 )
 
@@ -68,6 +73,11 @@ func (t *Target) Record(r Reply) {
 	switch r {
 	case Answer:
 		t.Answered++
+	case LateAnswer:
+		t.Late++
+		if !t.lateFails {
+			t.Answered++
+		}
 	case Refusal:
 		t.Refused++
 	}
@@ -75,7 +85,7 @@ func (t *Target) Record(r Reply) {
 
 // Skip drops the results of a target, and gives the reason. An earlier reason stays.
 func (t *Target) Skip(why string) {
-	t.Tried, t.Answered, t.Refused = 0, 0, 0
+	t.Tried, t.Answered, t.Refused, t.Late = 0, 0, 0, 0
 	t.NotTried = cmp.Or(t.NotTried, why)
 }
 
@@ -84,6 +94,7 @@ type path struct {
 	name                             string
 	addresses, nodes, pods, kubelets []*Target
 	endpoints                        endpoints
+	announcers                       []lb.NodeName
 	isLocal                          bool // externalTrafficPolicy is Local
 	isOnLink                         bool // an address is in a network of this machine
 	isFiltered                       bool // the source ranges exclude this machine
@@ -194,6 +205,8 @@ func (in Input) whyNoClients(p *path, n lb.Node) string {
 	switch {
 	case in.announces(n.Name):
 		return ""
+	case in.Dead[n.Name]:
+		return "does not answer the other nodes"
 	case !in.Cluster.Ready[n.Name]:
 		return "not Ready"
 	case n.Excluded:
@@ -211,6 +224,9 @@ func (p *path) addNodes(in Input, port corev1.ServicePort, family string, nodes 
 		p.nodes = append(p.nodes, t)
 	}
 	for _, n := range nodes {
+		if in.announces(n.Name) {
+			p.announcers = append(p.announcers, n.Name)
+		}
 		t := newTarget(Node, string(n.Name), port)
 		p.nodes = append(p.nodes, t)
 		addresses := slices.Concat(n.Addresses, n.ExternalAddresses)
@@ -246,6 +262,14 @@ func (p *path) waysFrom(node *Target) int {
 // planSecondRound asks for what tells the causes of a failure apart: whether a node answers never
 // or sometimes, and whether this machine reaches the nodes at all.
 func (p *path) planSecondRound() {
+	// One delay may be a slow ARP reply. If it repeats, one of several ways drops packets, and
+	// the second packet has taken another.
+	for _, t := range slices.Concat(p.addresses, p.nodes) {
+		if t.Late > 0 {
+			t.Wanted = min(2*t.Tried, maxConnections)
+			t.lateFails = true
+		}
+	}
 	nodesAnswer := slices.ContainsFunc(p.nodes, answers)
 	addressFails := slices.ContainsFunc(p.addresses, fails)
 	switch {

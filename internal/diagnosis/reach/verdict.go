@@ -36,6 +36,7 @@ func wasTried(t *Target) bool         { return t.Tried > 0 }
 func answers(t *Target) bool          { return t.Answered > 0 }
 func fails(t *Target) bool            { return t.Answered < t.Tried }
 func answersSometimes(t *Target) bool { return answers(t) && fails(t) }
+func neverAnswers(t *Target) bool     { return wasTried(t) && !answers(t) }
 func losesPackets(t *Target) bool     { return t.Answered+t.Refused < t.Tried }
 func replies(t *Target) bool          { return t.Answered+t.Refused > 0 }
 
@@ -64,7 +65,7 @@ func (p *path) dropMisleadingResults(in Input) {
 	}
 	for _, t := range p.addresses {
 		source := in.Source(t.Address)
-		if wasTried(t) && !answers(t) && excludes(in.Service.Spec.LoadBalancerSourceRanges, source) {
+		if neverAnswers(t) && excludes(in.Service.Spec.LoadBalancerSourceRanges, source) {
 			t.Skip(fmt.Sprintf("loadBalancerSourceRanges exclude this machine (%s)", source))
 			p.isFiltered = true
 		}
@@ -104,7 +105,7 @@ func (p *path) judge() finding {
 	reachesNodes := slices.ContainsFunc(slices.Concat(p.nodes, p.kubelets), replies)
 	switch {
 	case p.endpoints.areKnown && p.endpoints.count == 0:
-		return p.failure(PartApplication, "no ready pod has this port",
+		return p.failure(PartApplication, "no ready pod matches its selector and this port",
 			"Check that the pods are Ready, and that the Service's selector and targetPort match them.")
 	case slices.ContainsFunc(p.pods, fails):
 		return p.judgePods()
@@ -137,12 +138,13 @@ func (p *path) judgePods() finding {
 func (p *path) judgeNodes() finding {
 	const checkPodNetwork = "Check the pod network: its plugin, a firewall for its tunnel " +
 		"(often UDP 8472 or 4789), and NetworkPolicies."
-	failing := lb.JoinNames(namesOf(p.nodes, fails))
 	sometimes := namesOf(p.nodes, answersSometimes)
 	isRefused := !slices.ContainsFunc(p.nodes, losesPackets)
 	switch {
 	case !slices.ContainsFunc(p.nodes, answers):
 		return p.podAccess("no node passes a connection to a pod", isRefused)
+	case slices.ContainsFunc(p.nodes, p.missesOwnPods): // the others then miss these pods, too
+		return p.nodeFailure()
 	case len(sometimes) > 0 && (isRefused || p.isLocal):
 		return p.podAccess("some pods accept no connection from "+lb.JoinNames(sometimes), isRefused)
 	case len(sometimes) > 0:
@@ -151,15 +153,33 @@ func (p *path) judgeNodes() finding {
 	case !isRefused && p.onlyNodesWithPodsAnswer():
 		return p.failure(PartPodNetwork, "only the node with the pods answers", checkPodNetwork)
 	}
+	return p.nodeFailure()
+}
+
+// missesOwnPods reports whether a node never answers, although several of its connections must
+// have gone to its own pods, for which it needs no pod network.
+func (p *path) missesOwnPods(node *Target) bool {
+	const several = 4
+	own := p.endpoints.onNode[lb.NodeName(node.Name)]
+	return neverAnswers(node) && own > 0 && node.Tried*own >= several*p.waysFrom(node)
+}
+
+func (p *path) nodeFailure() finding {
+	text := "no connection passes " + lb.JoinNames(namesOf(p.nodes, neverAnswers))
+	if slices.ContainsFunc(p.addresses, answers) && !slices.ContainsFunc(p.addresses, fails) {
+		text += "; the address has answered, but clients may fail once they are sent there"
+	} else {
+		text += ", but other nodes answer"
+	}
 	remedy := "Check kube-proxy, the firewall and IP forwarding there"
-	lacksPod := func(t *Target) bool { return fails(t) && !p.hasPod(t) }
+	lacksPod := func(t *Target) bool { return neverAnswers(t) && !p.hasPod(t) }
 	switch {
 	case p.isLocal:
 		remedy += ", and then the pods there"
 	case slices.ContainsFunc(p.nodes, lacksPod):
 		remedy += ", and then the pod network"
 	}
-	return p.failure(PartNode, "no connection passes "+failing+", but other nodes answer", remedy+".")
+	return p.failure(PartNode, text, remedy+".")
 }
 
 func (p *path) hasPod(node *Target) bool { return p.endpoints.onNode[lb.NodeName(node.Name)] > 0 }
@@ -206,6 +226,10 @@ func (p *path) judgeAddresses(reachesNodes bool) finding {
 	if p.isOnLink {
 		remedy = `Check who answers ARP or NDP, with "kubectl herald doctor --from-lan". ` +
 			"Then look for a filter in front of the nodes."
+	}
+	if len(p.announcers) > 0 {
+		remedy += fmt.Sprintf(" The firewall of %s must also permit port %d, not only the node port.",
+			lb.JoinNames(p.announcers), p.addresses[0].Port)
 	}
 	return p.failure(PartAddress, "the nodes answer, but "+text, remedy)
 }
