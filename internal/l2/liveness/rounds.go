@@ -30,6 +30,9 @@ const (
 	// shakyTime is the shortest silence that counts as a failure where short gaps are normal or unclear: in a network of two nodes, across a
 	// router, and on a bond, which needs 100 ms to replace a port.
 	shakyTime = 240 * time.Millisecond
+	// tunnelDelay is how long the program of a tunnel may hold back all answers on a busy node. A
+	// tunnel that has failed here must be quiet well before its paths fail.
+	tunnelDelay = shakyTime / 2
 	// aloneTime replaces the verdict of gossip if gossip does not work and no other node answers.
 	aloneTime = 2 * time.Second
 	// filteredTime is how long gossip may take to notice a failure. If gossip still lists a silent node after that time, a firewall drops the pings.
@@ -340,6 +343,10 @@ func (t *Tracker) judge(l *link) {
 
 // countQuietRound records that nobody has answered on a link in this round.
 func (t *Tracker) countQuietRound(l *link) {
+	mayBeLate := l == t.own.routed && l.quietRounds > 0 && t.now < l.quietSince+tunnelDelay
+	if mayBeLate {
+		return
+	}
 	l.quietRounds++
 	switch l.quietRounds {
 	case 1:

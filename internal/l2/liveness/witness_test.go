@@ -90,11 +90,41 @@ func TestANodeWithoutItsTunnelIsReportedDespiteHiccups(t *testing.T) {
 			t.Fatalf("reported %v within the restart time", got)
 		}
 		f.silent = []netip.Addr{b.Addr.Addr(), c.Addr.Addr()}
-		f.pass(100 * time.Millisecond)
+		f.pass(250 * time.Millisecond)
 		f.silent = lost
 		f.pass(8 * time.Second)
 	}
 	if got := f.Status().Silences; len(got) != 1 {
 		t.Errorf("reported %v, want b", got)
+	}
+}
+
+// On a busy node, the program of a tunnel often waits for the CPU.
+func TestShortGapsInATunnelPreventNoReport(t *testing.T) {
+	b, c := member("b", "10.0.0.2/16", "10.1.0.2/16"), member("c", "10.0.0.3/16", "10.1.0.3/16")
+	tunnel := []netip.Addr{b.Addr.Addr()}
+	for name, tc := range map[string]struct {
+		lost   []netip.Addr
+		within time.Duration
+	}{
+		"b loses power":      {[]netip.Addr{b.Addr.Addr(), ip("10.1.0.2")}, time.Second},
+		"b loses its tunnel": {tunnel, 31 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(usual, Links{eth(1, "10.1.0.1/16")}, b, c)
+			f.step(Cluster{Nodes: []lb.Node{{Name: "a"}, {Name: "b", Addresses: tunnel}, {Name: "c"}}})
+			f.silent = tc.lost
+			f.step(Gone{Name: "b"})
+			for end := f.now + tc.within; f.now < end; {
+				f.pass(100 * time.Millisecond)
+				f.silent = append(slices.Clone(tc.lost), c.Addr.Addr())
+				f.pass(60 * time.Millisecond)
+				f.silent = tc.lost
+				f.pass(340 * time.Millisecond)
+			}
+			if got := f.Status().Silences; len(got) != 1 {
+				t.Errorf("reported %v, want b", got)
+			}
+		})
 	}
 }
