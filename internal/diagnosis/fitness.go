@@ -109,6 +109,8 @@ func (d *Diagnosis) silentPodNetworkNotes() []Problem {
 	var silent []lb.NodeName
 	for node, n := range d.Survey.Known {
 		switch evidence := n.AnyPodNetwork(); {
+		case n.PodNetwork.Has(fitness.Routed): // a node without routes then has a finding
+			return nil
 		case evidence == fitness.Silent:
 			silent = append(silent, node)
 		case evidence != fitness.Unchecked:
@@ -123,6 +125,17 @@ func (d *Diagnosis) silentPodNetworkNotes() []Problem {
 		Reason:  string(lb.PodNetworkFailed),
 		Remedy:  RemedyForTunnel,
 	}}
+}
+
+// someHavePodNetwork reports whether any node shows a sign of a pod network. Otherwise, a firewall
+// may drop only the check.
+func (d *Diagnosis) someHavePodNetwork() bool {
+	for _, n := range d.Survey.Known {
+		if pods := n.PodNetwork; pods.IPv4.IsGood() || pods.IPv6.IsGood() || pods.Has(fitness.Routed) {
+			return true
+		}
+	}
+	return false
 }
 
 // notesFor returns the findings of the nodes that announce a Service.
