@@ -31,6 +31,8 @@ func (s *settling) chooseOwner() lb.NodeName {
 	self := s.table.self
 	mayYield := s.Owner == self || s.Owner == "" && s.node(self).Stale
 	switch {
+	case !mayYield && s.Deaf: // the claim stays, because the claimant will not repeat it
+		return s.Owner
 	case !mayYield:
 		s.yieldTo = ""
 	case s.Deaf:

@@ -272,6 +272,9 @@ func (t *Tracker) enter(l *link, next linkState) {
 	if next == blocked || l.state == blocked {
 		t.own.rewire = true // hosts are pinged while a link is blocked
 	}
+	if l == t.own.routed { // for other links, updateUnheard does this
+		t.changes.Links = true
+	}
 	l.state = next
 	l.until = 0
 	if next != down {

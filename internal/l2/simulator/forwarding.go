@@ -38,7 +38,7 @@ func (p *period) record(lasts bool, now time.Duration) {
 	}
 }
 
-func (w *world) hasAPI(n *node) bool { return w.reachesHosts(n, 0) && n.apiLost == 0 }
+func (w *world) hasAPI(n *node) bool { return w.reachesHosts(n, w.APILink) && n.apiLost == 0 }
 
 // syncRules lets kube-proxy write the rules of a node, if it can.
 func (w *world) syncRules(n *node) {

@@ -54,6 +54,8 @@ type Scenario struct {
 	// Several gives one of them more addresses. SpareFirst means that it begins with the spare address in the first place.
 	Several    Several `json:",omitempty"`
 	SpareFirst bool    `json:",omitempty"`
+	// APILink is the link on which nodes reach the API server.
+	APILink int `json:",omitempty"`
 	// Strict turns off all exemptions. AsOneFault demands what is promised for one fault, even if there are several.
 	Strict     bool
 	AsOneFault bool `json:",omitempty"`

@@ -16,7 +16,13 @@ func vpnGap(node int, at, lasts time.Duration) Fault {
 // each rank.
 func onVPN(t *testing.T, nodes int, faults []Fault, at time.Duration, check func(*world)) {
 	t.Helper()
-	s := Scenario{Nodes: nodes, Topology: VPN, Tolerance: second, Faults: faults}
+	runOnVPN(t, Scenario{Nodes: nodes, Faults: faults}, at, check)
+}
+
+func runOnVPN(t *testing.T, s Scenario, at time.Duration, check func(*world)) {
+	t.Helper()
+	s.Topology = VPN
+	s.Tolerance = second
 	for s.Seed = range seeds(16, 4) {
 		s.Gateway = s.Seed%2 == 0
 		s.IPv6 = s.Seed%3 == 0
@@ -91,4 +97,22 @@ func TestAPowerCutDoesNotWaitForTheVPN(t *testing.T) {
 			})
 		}
 	}
+}
+
+// The election also changes twice when the controller marks the pod, and the kubelet reverts that.
+func TestANodeWithoutVPNTakesNoAddressBackForANewPod(t *testing.T) {
+	faults := []Fault{
+		{Kind: PodAdded, Node: 0, Other: 1},
+		{Kind: PodAdded, Node: 1, Other: 1},
+		vpnGap(0, 10*second, 2*time.Minute),
+		{At: 55 * second, Lasts: second, Kind: PodReplaced, Node: 0, Other: 2},
+		{At: 65 * second, Kind: PodAdded, Node: 0, Other: 1},
+	}
+	runOnVPN(t, Scenario{Nodes: 3, APILink: 1, Faults: faults}, 68*second, func(w *world) {
+		for _, s := range w.services {
+			if w.nodes[0].speaker.announces[s.index] && w.hasCandidate(s) {
+				w.violate(6, "A announces %s, too", s.address)
+			}
+		}
+	})
 }
