@@ -43,7 +43,7 @@ func (s Survey) AllPodsDead(endpoints []lb.Endpoint) Failure {
 
 // Failure returns why clients fail that reach a Service through some entrances. It names the first cause.
 func (s Survey) Failure(svc plan.ServiceEndpoints, ports []Port, entrances []Entrance) Failure {
-	return cmp.Or(s.nodeFailure(svc, entrances), missingPort(svc, ports), closedPort(svc.Service, ports, entrances))
+	return cmp.Or(s.nodeFailure(svc, entrances), missingPort(svc, ports), closedPort(svc, ports, entrances))
 }
 
 func (s Survey) nodeFailure(svc plan.ServiceEndpoints, entrances []Entrance) Failure {

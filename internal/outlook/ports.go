@@ -31,10 +31,17 @@ func missingPort(svc plan.ServiceEndpoints, ports []Port) Failure {
 }
 
 // closedPort returns a Failure for the first port that has no endpoint behind some entrance.
-func closedPort(svc lb.Service, ports []Port, entrances []Entrance) Failure {
+// With local traffic, a node without pods announces only as a stand-in for one that has some.
+func closedPort(svc plan.ServiceEndpoints, ports []Port, entrances []Entrance) Failure {
+	var serving []lb.NodeName
+	if svc.Service.LocalTraffic {
+		serving = plan.ServingNodes(svc.Endpoints)
+	}
+	standsIn := func(n lb.NodeName) bool { return len(serving) > 0 && !slices.Contains(serving, n) }
 	for _, e := range entrances {
+		e.Nodes = slices.DeleteFunc(slices.Clone(e.Nodes), standsIn)
 		for _, p := range ports {
-			if reason, why := p.whyClosed(e, svc.LocalTraffic); reason != "" {
+			if reason, why := p.whyClosed(e, svc.Service.LocalTraffic); reason != "" {
 				return Failure{reason, fmt.Sprintf("connections to port %d of %s fail: %s", p.Number, e.Address, why)}
 			}
 		}
