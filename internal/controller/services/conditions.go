@@ -141,7 +141,7 @@ func (s *conditions) announced(ctx context.Context, svc *corev1.Service, read lb
 	cluster := outlook.Cluster{Survey: survey, Config: latest.Config, Sessions: latest.Sessions, Ready: latest.Ready, Planner: planner}
 	now = announcedCondition(cluster.Judge(service, nil, by))
 	moveMayHelp := survey.AllPodsDead(service.Endpoints).Reason == ""
-	if moveMayHelp && getsWorse(svc, read, now) {
+	if moveMayHelp && getsWorse(svc, now) {
 		// While an address moves to another node, there may be no announcer for a moment.
 		if s.unannounced[read.Key].IsZero() {
 			s.unannounced[read.Key] = time.Now()
@@ -167,7 +167,7 @@ func (s *conditions) announced(ctx context.Context, svc *corev1.Service, read lb
 }
 
 // getsWorse reports whether the condition Announced stops being True, or begins to miss an address.
-func getsWorse(svc *corev1.Service, read lb.Service, now kube.Condition) bool {
+func getsWorse(svc *corev1.Service, now kube.Condition) bool {
 	shown := meta.FindStatusCondition(svc.Status.Conditions, kube.Announced)
 	if shown == nil || shown.Status != metav1.ConditionTrue {
 		return false
