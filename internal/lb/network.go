@@ -54,6 +54,3 @@ func (n *Network) UnmarshalText(text []byte) error {
 	n.Link, n.Addr = link, addr
 	return nil
 }
-
-// JoinNetworks returns "eth0 192.0.2.1/24, eth0 2001:db8::1/64".
-func JoinNetworks(networks []Network) string { return join(networks, ", ", Network.String) }

@@ -32,7 +32,7 @@ func TestALinkKeepsItsNetworkWhileItsAddressIsRenewed(t *testing.T) {
 // keepalived may add a lower address, and move it to another node later.
 func TestANodePublishesItsOwnAddress(t *testing.T) {
 	f := threeNodes(Links{eth(0, "10.0.0.0/15", "10.0.0.1/15")})
-	if got := lb.JoinNetworks(f.Status().Networks); got != "eth0 10.0.0.1/15" {
+	if got := fmt.Sprint(f.Status().Networks); got != "[eth0 10.0.0.1/15]" {
 		t.Errorf("networks %s, want the gossip address", got)
 	}
 }
