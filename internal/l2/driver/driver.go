@@ -93,7 +93,7 @@ type Driver struct {
 	stepping sync.Mutex
 	machine  *ownership.Machine
 	pinger   *ping.Pinger // nil until the first ping
-	replies  ownership.Replies
+	replies  liveness.Replies
 	// slowUntil is the time until which nobody waits for replies.
 	slowUntil ownership.Time
 	// onlyReplies is the memory for the events of a step at rest.
@@ -175,7 +175,7 @@ func (d *Driver) SetLinks(links []lb.Link) {
 	d.usable = d.Announcer.WithoutSilent(links)
 	d.Announcer.Set(links, d.answers)
 	d.lookout.SetLinks(links)
-	d.Post(ownership.Links(d.usable))
+	d.Post(liveness.Links(d.usable))
 }
 
 // After a pause of pauseTime, the others may have taken the addresses of this node. Their messages have arrived within catchUpTime.
@@ -265,7 +265,7 @@ func (d *Driver) watchSockets(ctx context.Context) {
 		d.stepping.Lock()
 		if usable := d.Announcer.WithoutSilent(d.links); !slices.EqualFunc(usable, d.usable, lb.Link.Equal) {
 			d.usable = usable
-			d.Post(ownership.Links(usable))
+			d.Post(liveness.Links(usable))
 		}
 		d.stepping.Unlock()
 	}
@@ -414,7 +414,7 @@ func (d *Driver) ping(to liveness.Target) {
 		probe := func() { _ = d.pinger.Probe(to.Addr, to.Link, d.links[i].MAC, to.MAC[:]) }
 		sent := d.Announcer.Ping(to.Link, probe)
 		if !sent {
-			d.unsent = append(d.unsent, ownership.Unsent(to))
+			d.unsent = append(d.unsent, liveness.Unsent(to))
 		}
 	}
 	if err != nil {

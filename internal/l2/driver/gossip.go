@@ -39,14 +39,14 @@ func LeaveMessage(node lb.NodeName, returns bool) []byte {
 
 // Found implements [gossip.Handler], like the methods below.
 func (g gossipHandler) Found(m gossip.Member) {
-	g.Post(ownership.Member{Peer: liveness.Peer{Name: lb.NodeName(m.Name), Addr: m.Addr}, Report: liveness.ParseReport(m.Metadata)})
+	g.Post(liveness.Member{Peer: liveness.Peer{Name: lb.NodeName(m.Name), Addr: m.Addr}, Report: liveness.ParseReport(m.Metadata)})
 }
 
 func (g gossipHandler) Lost(name string, silent time.Duration) {
-	g.Post(ownership.Gone{Name: lb.NodeName(name), Silent: silent})
+	g.Post(liveness.Gone{Name: lb.NodeName(name), Silent: silent})
 }
 
-func (g gossipHandler) Closed(name string) { g.Post(ownership.Closed(name)) }
+func (g gossipHandler) Closed(name string) { g.Post(liveness.Closed(name)) }
 
 func (g gossipHandler) Received(text []byte) {
 	message, err := ownership.ParseMessage(text)
@@ -58,7 +58,7 @@ func (g gossipHandler) Received(text []byte) {
 }
 
 func (g gossipHandler) Searched() {
-	g.Post(ownership.Searched{})
+	g.Post(liveness.Searched{})
 	close(g.searched)
 }
 
@@ -90,7 +90,7 @@ func (g gossipHandler) carryOut(a *ownership.Actions) {
 }
 
 func (g gossipHandler) probe(p liveness.Peer, lightly bool) {
-	pong := func() { g.offer(ownership.Pong(p.Name), false) }
+	pong := func() { g.offer(liveness.Pong(p.Name), false) }
 	if lightly {
 		g.Members.ProbeLightly(memberOf(p), pong)
 		return

@@ -9,7 +9,6 @@ import (
 	"github.com/go-kit/log/level"
 
 	"github.com/herald-lb/herald/internal/l2/liveness"
-	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/net/link"
 	"github.com/herald-lb/herald/internal/process/wake"
@@ -56,5 +55,5 @@ func (t *neighborTable) read() {
 		level.Info(t.logger).Log("msg", "cannot read the MAC addresses of the other nodes", "error", err)
 		return
 	}
-	t.Post(ownership.Neighbors{Nodes: nodes, Hosts: hosts, Gateways: gateways})
+	t.Post(liveness.Neighbors{Nodes: nodes, Hosts: hosts, Gateways: gateways})
 }

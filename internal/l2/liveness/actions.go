@@ -10,7 +10,7 @@ import (
 type Actions struct {
 	// MACs replaces the known MAC addresses of the other nodes, unless it is nil.
 	MACs []lb.Neighbor
-	// Refresh means that clients may have missed a burst.
+	// Refresh asks for gratuitous frames for all owned addresses: clients may have missed a burst.
 	Refresh bool
 	// Pings need the event [Unsent] if they cannot be sent.
 	Pings []Target

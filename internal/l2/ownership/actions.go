@@ -9,10 +9,13 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Actions is what the caller of [Machine.Step] has to do, in the order of the fields. The caller may keep the elements of the slices, but not the slices.
+// Actions is what the caller of [Machine.Step] has to do. The caller may keep the elements of the
+// slices, but not the slices.
 type Actions struct {
-	// MACs replaces the known MAC addresses of the other nodes, unless it is nil.
-	MACs []lb.Neighbor
+	// Actions are those of the tracker. Notes, StatusChanged and Next cover the whole Machine.
+	// The caller handles MACs first, then Answer and Withdraw, and then what sends packets.
+	liveness.Actions
+
 	// Verdicts and Takeovers are for users.
 	Verdicts  []Verdict
 	Takeovers []Takeover
@@ -20,37 +23,16 @@ type Actions struct {
 	// An address that gets the role [lb.Owner], or another MAC address or number of bursts in that role, needs a burst.
 	Answer   []lb.Announcement
 	Withdraw []netip.Addr
-	// Refresh asks for a gratuitous frame for each address with the role [lb.Owner], at each of the times in [RefreshTimes].
-	Refresh bool
 
 	// Frames are for the detection of conflicts.
 	conflict.Frames
 
-	// Pings need the event [Unsent] if they cannot be sent.
-	Pings []liveness.Target
-	// Probes are the speakers to ping over gossip.
-	Probes []liveness.Peer
 	// AskProxies need the event [ProxyAnswer].
 	AskProxies []ProxyQuestion
-	// Publish is the new gossip metadata, unless it is nil.
-	Publish *liveness.Report
-	Send    []Send
-	// Reunited means that this speaker has been out of touch with others, which may have acted in its place.
-	Reunited bool
-	// Rejoin asks gossip to look for missing speakers now.
-	Rejoin bool
-	// Nodes replaces the addresses of the other nodes, unless it is nil. It asks for the event [Neighbors].
-	Nodes []liveness.NodeAddress
-
-	Notes []liveness.Note
-	// StatusChanged means that [Machine.Status] has changed, apart from Pinged and the counters.
-	StatusChanged bool
+	// Send takes the place of the tracker's Send, whose States are incomplete.
+	Send []Send
 	// Regraded means that [Machine.Grades] has changed.
 	Regraded bool
-	// Resting means that all is well, and that this speaker would notice a failure that matters before gossip does. Each step sets it.
-	Resting bool
-	// Next is the time of the next step, if no event comes earlier.
-	Next Time
 }
 
 // reset empties the actions, and keeps the memory of small slices.
@@ -61,7 +43,7 @@ func (a *Actions) reset() {
 	clear(a.Send) // messages can be large
 	*a = Actions{
 		Verdicts: a.Verdicts[:0], Takeovers: a.Takeovers[:0], Answer: a.Answer[:0], Withdraw: a.Withdraw[:0],
-		Send: a.Send[:0], Notes: a.Notes[:0],
+		Send: a.Send[:0], Actions: liveness.Actions{Notes: a.Notes[:0]},
 	}
 }
 
@@ -104,17 +86,11 @@ type Send struct {
 // addActions adds the actions of the tracker. Each State gets what the other parts have to tell its receiver.
 func (m *Machine) addActions(a *liveness.Actions) {
 	out := &m.out
-	out.MACs = a.MACs
-	out.Refresh = a.Refresh
-	out.Pings = a.Pings
-	out.Probes = a.Probes
-	out.Publish = a.Publish
-	out.Reunited = a.Reunited
-	out.Rejoin = a.Rejoin
-	out.Nodes = a.Nodes
 	out.Notes = append(out.Notes, a.Notes...)
-	out.StatusChanged = out.StatusChanged || a.StatusChanged
-	out.Next = a.Next
+	notes, statusChanged := out.Notes, out.StatusChanged
+	out.Actions = *a
+	out.Notes = notes
+	out.StatusChanged = statusChanged || a.StatusChanged
 	for _, s := range a.Send {
 		message := Message{Notice: s.Notice}
 		if s.State != nil {
@@ -122,7 +98,6 @@ func (m *Machine) addActions(a *liveness.Actions) {
 		}
 		out.Send = append(out.Send, Send{s.To, message})
 	}
-	out.Resting = a.Resting
 }
 
 // askProxy asks at the port of a Service that depends on the pods of a node. If there is no such Service, a freeze changes nothing.

@@ -56,7 +56,7 @@ func TestAProbeOnALinkThatFailsIsNoSilence(t *testing.T) {
 	down := eth(0, "10.0.0.1/16")
 	down.ARP = false
 	down.UnusableReason = lb.NoCarrier
-	f.step(Links{down})
+	f.step(liveness.Links{down})
 	f.pass(time.Second)
 	if f.Status().Probed.ID != 0 {
 		t.Errorf("got %+v", f.Status().Probed)

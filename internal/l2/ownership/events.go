@@ -1,6 +1,7 @@
 package ownership
 
 import (
+	"fmt"
 	"net/netip"
 	"time"
 
@@ -10,8 +11,9 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// Event is a fact from outside. The Machine keeps the slices of an event, except those of [Replies], so the caller must not change them afterwards.
-type Event interface{ apply(*Machine) }
+// Event is a fact from outside: an event of this package, or a [liveness.Event]. The Machine keeps
+// the slices of an event, except those of [liveness.Replies], so the caller must not change them.
+type Event any
 
 // Cluster holds the configuration and the Nodes. The first Cluster must come in the same step as all existing Services.
 type Cluster struct {
@@ -54,44 +56,19 @@ type ProxyAnswer struct {
 	Hangs bool
 }
 
-// The Machine passes these events on to its Tracker.
-type (
-	// Links is a [liveness.Links].
-	Links liveness.Links
-	// Replies is a [liveness.Replies].
-	Replies liveness.Replies
-	// NotForwarding is a [liveness.NotForwarding].
-	NotForwarding liveness.NotForwarding
-	// Searched is a [liveness.Searched].
-	Searched liveness.Searched
-	// Member is a [liveness.Member].
-	Member liveness.Member
-	// Gone is a [liveness.Gone].
-	Gone liveness.Gone
-	// Closed is a [liveness.Closed].
-	Closed liveness.Closed
-	// Pong is a [liveness.Pong].
-	Pong liveness.Pong
-	// Unsent is a [liveness.Unsent].
-	Unsent liveness.Unsent
-	// Neighbors is a [liveness.Neighbors].
-	Neighbors liveness.Neighbors
-)
-
-func (e NotForwarding) apply(m *Machine) { m.tracker.Handle(liveness.NotForwarding(e)) }
-func (e Searched) apply(m *Machine)      { m.tracker.Handle(liveness.Searched(e)) }
-func (e Member) apply(m *Machine)        { m.tracker.Handle(liveness.Member(e)) }
-func (e Gone) apply(m *Machine)          { m.tracker.Handle(liveness.Gone(e)) }
-func (e Closed) apply(m *Machine)        { m.tracker.Handle(liveness.Closed(e)) }
-func (e Pong) apply(m *Machine)          { m.tracker.Handle(liveness.Pong(e)) }
-func (e Unsent) apply(m *Machine)        { m.tracker.Handle(liveness.Unsent(e)) }
-func (e Neighbors) apply(m *Machine)     { m.tracker.Handle(liveness.Neighbors(e)) }
-func (e *Replies) apply(m *Machine)      { m.tracker.Handle((*liveness.Replies)(e)) }
-
-func (e Links) apply(m *Machine) {
-	m.tracker.Handle(liveness.Links(e))
-	m.links = e
-	m.services.all = true
+func (m *Machine) handle(event Event) {
+	switch e := event.(type) {
+	case interface{ apply(*Machine) }: // first, because a Message embeds a liveness.Event
+		e.apply(m)
+	case liveness.Links:
+		m.tracker.Handle(e)
+		m.links = e
+		m.services.all = true
+	case liveness.Event:
+		m.tracker.Handle(e)
+	default:
+		panic(fmt.Sprintf("ownership: %T is not an event", event))
+	}
 }
 
 func (e Pods) apply(m *Machine) {

@@ -23,7 +23,7 @@ var (
 )
 
 // saying returns a speaker that publishes signs.
-func saying(name lb.NodeName, s fitness.Signs) Member {
+func saying(name lb.NodeName, s fitness.Signs) liveness.Member {
 	m := member(name, addressesOf[name])
 	m.Report.Signs = grading.TextOf(s)
 	m.Report.Run = 7
@@ -43,7 +43,7 @@ func podsOn(local bool, nodes ...lb.NodeName) Service {
 
 // healthy returns three healthy nodes that have served a Service for some time.
 func healthy(s Service) *fixture {
-	f := newFixture(usual, Links{eth(0, "10.0.0.1/16")}, Signs(allWork), saying("b", allWork), saying("c", allWork))
+	f := newFixture(usual, liveness.Links{eth(0, "10.0.0.1/16")}, Signs(allWork), saying("b", allWork), saying("c", allWork))
 	f.step(s)
 	f.pass(10 * time.Second)
 	f.takeovers = nil
@@ -163,7 +163,7 @@ func TestAStalledSpeakerLosesItsClientsOnlyIfKubeProxyHangsToo(t *testing.T) {
 
 func TestANodeThatAnswersPingsIsNotCalledDeadIfGossipLosesIt(t *testing.T) {
 	f := healthy(podsOn(false, "a", "b"))
-	f.step(Gone{Name: "b", Silent: time.Second})
+	f.step(liveness.Gone{Name: "b", Silent: time.Second})
 	if len(f.takeovers) != 1 || f.takeovers[0].Reason != lb.NoSpeaker {
 		t.Errorf("takeovers %+v, want one for the reason noSpeaker", f.takeovers)
 	}
@@ -269,7 +269,7 @@ func TestAnOutdatedHoldStaysEnded(t *testing.T) {
 func TestARestartOfAnotherSpeakerKeepsItsSigns(t *testing.T) {
 	f := healthy(podsOn(false, "a", "b", "c"))
 	f.step(saying("b", noTunnel))
-	f.step(Member{Peer: saying("b", allWork).Peer, Report: FirstReport(8)})
+	f.step(liveness.Member{Peer: saying("b", allWork).Peer, Report: FirstReport(8)})
 	if got := f.Grades().Nodes["b"].Signs; got != noTunnel {
 		t.Errorf("signs %v while the new speaker starts", got)
 	}
@@ -280,7 +280,7 @@ func TestARestartOfAnotherSpeakerKeepsItsSigns(t *testing.T) {
 
 func TestANewSpeakerNeedsEvidenceForABetterGrade(t *testing.T) {
 	start := func() *fixture {
-		return newFixture(usual, Links{eth(0, "10.0.0.1/16")}, saying("b", allWork), stateOf("b", State{FormerSigns: grading.TextOf(noTunnel)}))
+		return newFixture(usual, liveness.Links{eth(0, "10.0.0.1/16")}, saying("b", allWork), stateOf("b", State{FormerSigns: grading.TextOf(noTunnel)}))
 	}
 	f := start()
 	for _, step := range []struct{ checked, want fitness.Evidence }{

@@ -52,7 +52,7 @@ func (m *Machine) updateInputs() {
 	m.labels.participants = all
 	m.out.StatusChanged = true
 	for _, e := range m.labels.inputs(all) {
-		e.apply(m)
+		m.handle(e)
 	}
 }
 

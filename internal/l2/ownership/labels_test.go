@@ -14,7 +14,7 @@ func TestLabelsReachTheInputsInTheSameStep(t *testing.T) {
 		got = all
 		return nil
 	}})
-	other := Member{Peer: liveness.Peer{Name: "b", Addr: netip.MustParseAddrPort("192.0.2.2:7947")}, Report: liveness.Report{Run: 3, Seq: 1, Label: "real"}}
+	other := liveness.Member{Peer: liveness.Peer{Name: "b", Addr: netip.MustParseAddrPort("192.0.2.2:7947")}, Report: liveness.Report{Run: 3, Seq: 1, Label: "real"}}
 	if a := m.Step(time.Second, Label("own"), other); a.Publish == nil || a.Publish.Label != "own" || len(got) != 2 || got[0].Label != "own" || got[1].Label != "real" {
 		t.Fatalf("published %+v, and the inputs got %+v", a.Publish, got)
 	}

@@ -91,7 +91,7 @@ func (m *Machine) Step(now Time, events ...Event) *Actions {
 	m.newMACs = nil
 	m.tracker.Begin(now)
 	for _, e := range events {
-		e.apply(m)
+		m.handle(e)
 	}
 	if outdated := m.tracker.EndEvents(); outdated || now >= m.recheck {
 		m.update()

@@ -24,7 +24,7 @@ type fixture struct {
 	view   plan.View
 	silent []netip.Addr
 	// The remaining fields collect the actions.
-	replies Replies
+	replies liveness.Replies
 	// asked confirms the last round in the next step.
 	asked     []Event
 	answers   map[netip.Addr]lb.Announcement
@@ -47,8 +47,8 @@ func eth(index int, addrs ...string) lb.Link {
 }
 
 // member returns a speaker on the node with this name. The first prefix has its gossip address.
-func member(name lb.NodeName, prefixes ...string) Member {
-	m := Member{Peer: liveness.Peer{Name: name, Addr: netip.AddrPortFrom(netip.MustParsePrefix(prefixes[0]).Addr(), 7946)}}
+func member(name lb.NodeName, prefixes ...string) liveness.Member {
+	m := liveness.Member{Peer: liveness.Peer{Name: name, Addr: netip.AddrPortFrom(netip.MustParsePrefix(prefixes[0]).Addr(), 7946)}}
 	for i, p := range prefixes {
 		m.Report.Networks = append(m.Report.Networks, plan.Networks([]lb.Link{eth(i, p)})...)
 	}
@@ -66,7 +66,7 @@ func newFixture(c Config, events ...Event) *fixture {
 		L2Advertisements: []lb.L2Advertisement{{Pools: []lb.PoolName{"pool"}, Nodes: []lb.NodeName{"a", "b", "c"}}},
 	}}
 	f.now = time.Hour
-	f.step(append(events, Cluster{View: f.view}, unassigned, Searched{})...)
+	f.step(append(events, Cluster{View: f.view}, unassigned, liveness.Searched{})...)
 	f.pass(time.Second)
 	return f
 }
@@ -77,7 +77,7 @@ var unassigned = web("unassigned")
 var usual = Config{Interval: 50 * time.Millisecond}
 
 func threeNodes(more ...Event) *fixture {
-	return newFixture(usual, append([]Event{Links{eth(0, "10.0.0.1/16")}, member("b", "10.0.0.2/16"), member("c", "10.0.0.3/16")}, more...)...)
+	return newFixture(usual, append([]Event{liveness.Links{eth(0, "10.0.0.1/16")}, member("b", "10.0.0.2/16"), member("c", "10.0.0.3/16")}, more...)...)
 }
 
 // recordChanges does what the history of a speaker does.
@@ -165,7 +165,7 @@ func TestReportedTakeovers(t *testing.T) {
 	drain := change(func(v *plan.View) { v.Nodes[1].Excluded = true })
 	die := func(f *fixture) { f.silent = []netip.Addr{ip("10.0.0.2")} }
 	publish := func(r liveness.Report) func(*fixture) {
-		return func(f *fixture) { f.step(Member{Peer: member("b", "10.0.0.2/16").Peer, Report: r}) }
+		return func(f *fixture) { f.step(liveness.Member{Peer: member("b", "10.0.0.2/16").Peer, Report: r}) }
 	}
 	for name, tc := range map[string]struct {
 		steps []func(*fixture)
@@ -174,7 +174,7 @@ func TestReportedTakeovers(t *testing.T) {
 		"b dies":                  {[]func(*fixture){die}, "gained, burst: memberDead"},
 		"b shuts down":            {[]func(*fixture){func(f *fixture) { f.step(Message{Notice: liveness.Notice{Leaving: "b"}}) }}, "gained, burst: memberLeft"},
 		"its speaker restarts":    {[]func(*fixture){func(f *fixture) { f.step(Message{Notice: liveness.Notice{Leaving: "b", Returns: true}}) }}, "gained: memberLeft"},
-		"its speaker crashes":     {[]func(*fixture){func(f *fixture) { f.step(Closed("b")) }}, "gained: memberDead"},
+		"its speaker crashes":     {[]func(*fixture){func(f *fixture) { f.step(liveness.Closed("b")) }}, "gained: memberDead"},
 		"it loses the network":    {[]func(*fixture){publish(member("b", "192.0.2.2/24").Report)}, "gained, burst: noUsableLink"},
 		"it is cordoned":          {[]func(*fixture){change(func(v *plan.View) { v.Nodes[1].Cordoned = true })}, "gained: "},
 		"it is drained, and dies": {[]func(*fixture){drain, die}, "gained: nodeLabeledExcludeBalancers; burst: memberDead"},
@@ -213,7 +213,7 @@ func TestWithoutGossipAMoveHasNoDrainTime(t *testing.T) {
 	f := threeNodes()
 	f.Machine = New(Config{Self: liveness.Peer{Name: "a"}, Run: 1})
 	f.now = time.Hour
-	f.step(Links{eth(0, "10.0.0.1/16")}, Searched{}, Cluster{View: f.view}, web("web", ofB))
+	f.step(liveness.Links{eth(0, "10.0.0.1/16")}, liveness.Searched{}, Cluster{View: f.view}, web("web", ofB))
 	if len(f.answers) > 0 {
 		t.Errorf("answers %v, although b ranks first", f.answers)
 	}
@@ -225,7 +225,7 @@ func TestWithoutGossipAMoveHasNoDrainTime(t *testing.T) {
 }
 
 func TestASharedAddressIsAnsweredOnTheLinksOfAllItsServices(t *testing.T) {
-	f := newFixture(usual, Links{eth(0, "10.0.0.1/16"), eth(1, "10.0.0.9/16")})
+	f := newFixture(usual, liveness.Links{eth(0, "10.0.0.1/16"), eth(1, "10.0.0.9/16")})
 	ad := func(pool lb.PoolName, link string) lb.L2Advertisement {
 		return lb.L2Advertisement{Pools: []lb.PoolName{pool}, Nodes: []lb.NodeName{"a"}, Links: []string{link}}
 	}
@@ -274,7 +274,7 @@ func TestAFailoverElectsOnlyTheAddressesThatMove(t *testing.T) {
 	f.verdicts = 0
 	f.silent = []netip.Addr{ip("10.0.0.2")}
 	f.pass(2 * time.Second)
-	f.step(Gone{Name: "b"})
+	f.step(liveness.Gone{Name: "b"})
 	f.pass(time.Minute)
 	if f.verdicts != moving || moving == 0 {
 		t.Errorf("%d verdicts have changed, want the %d of the failed node", f.verdicts, moving)

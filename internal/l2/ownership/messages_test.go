@@ -68,7 +68,7 @@ func FuzzMessages(f *testing.F) {
 	f.Fuzz(func(t *testing.T, report, text string) {
 		m, _ := ParseMessage([]byte(text))
 		cluster := threeNodes(web("web", ofB))
-		cluster.step(Member{Peer: member("b", "10.0.0.2/16").Peer, Report: liveness.ParseReport([]byte(report))})
+		cluster.step(liveness.Member{Peer: member("b", "10.0.0.2/16").Peer, Report: liveness.ParseReport([]byte(report))})
 		cluster.step(m)
 		for steps := 0; cluster.next <= cluster.now; steps++ {
 			cluster.step()

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -24,7 +25,7 @@ func TestANodeThatWasAloneSendsNoGratuitousFrameWhenTheOthersReturn(t *testing.T
 			f.silent = tc.silent
 			f.pass(time.Second)
 			for _, node := range []lb.NodeName{"b", "c"}[:len(tc.silent)] {
-				f.step(Gone{Name: node})
+				f.step(liveness.Gone{Name: node})
 			}
 			f.pass(3 * time.Second)
 			if got := f.answers[ofB].Role; got != lb.Owner {

@@ -108,14 +108,14 @@ func (w *world) notice(s *speaker, n *node) {
 	case w.talks(s, n):
 		m.listed = true
 		m.report = n.speaker.report
-		w.deliver(s, ownership.Member{Peer: w.peerOf(n), Report: reportFor(s, n.speaker)})
+		w.deliver(s, liveness.Member{Peer: w.peerOf(n), Report: reportFor(s, n.speaker)})
 		if !n.speaker.members[s.node.index].listed {
 			w.notice(n.speaker, s.node)
 		}
 	case s.runs() && m.listed:
 		m.listed = false
 		w.tell("%s: gossip loses %s", s.node.name, n.name)
-		w.deliver(s, ownership.Gone{Name: n.name, Silent: 2 * time.Second})
+		w.deliver(s, liveness.Gone{Name: n.name, Silent: 2 * time.Second})
 	}
 }
 
@@ -137,7 +137,7 @@ func (w *world) search(s *speaker) {
 		}
 	}
 	w.after(3*ms, join)
-	w.after(wait, func() { w.deliver(s, ownership.Searched{}) })
+	w.after(wait, func() { w.deliver(s, liveness.Searched{}) })
 }
 
 // gossipFor carries out the actions that need gossip.
@@ -148,7 +148,7 @@ func (w *world) gossipFor(s *speaker, a *ownership.Actions) {
 		}
 		lost := w.drawLoss()
 		if !lost {
-			s.inbox = append(s.inbox, ownership.Pong(p.Name))
+			s.inbox = append(s.inbox, liveness.Pong(p.Name))
 		}
 	}
 	if a.Publish != nil {
@@ -233,7 +233,7 @@ func (w *world) closeConnections(n *node) {
 		if s := w.nodes[(n.index+len(w.nodes)-i)%len(w.nodes)].speaker; s != nil && s.members[n.index].listed {
 			guards++
 			if w.connected(s.node, n, 0) {
-				w.deliver(s, ownership.Closed(n.name))
+				w.deliver(s, liveness.Closed(n.name))
 			}
 		}
 	}

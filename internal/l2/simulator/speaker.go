@@ -23,7 +23,7 @@ type speaker struct {
 	leaving bool
 
 	inbox   []ownership.Event
-	replies ownership.Replies
+	replies liveness.Replies
 	// next is the time for which the Machine has asked, and "wake" the time at which it gets its next step.
 	next, wake time.Duration
 	// repeats counts the steps in a row that asked for another step at once.
@@ -31,7 +31,7 @@ type speaker struct {
 	// busyUntil is the time until which timers are punctual, because this speaker has received something.
 	busyUntil time.Duration
 
-	links               ownership.Links
+	links               liveness.Links
 	version             int
 	serviceVersions     [2]int
 	services            [2]*plan.ServiceEndpoints
@@ -136,7 +136,7 @@ func (w *world) syncLinks(s *speaker) {
 }
 
 // withoutTunnel returns the Ethernet links. A Machine ignores all others, whatever their state.
-func (w *world) withoutTunnel(links ownership.Links) ownership.Links {
+func (w *world) withoutTunnel(links liveness.Links) liveness.Links {
 	if w.Topology == VPN {
 		return links[1:]
 	}
@@ -236,7 +236,7 @@ func lateness(calm time.Duration) time.Duration {
 	return 1500 * ms
 }
 
-func (w *world) neighborsOf(n *node) (table ownership.Neighbors) {
+func (w *world) neighborsOf(n *node) (table liveness.Neighbors) {
 	for link := range w.links() {
 		if !w.hasAddress(link) {
 			continue

@@ -234,8 +234,8 @@ func (w *world) dropsPings(a, b *node) bool {
 	return slices.Contains(w.filtered, [2]*node{a, b}) || slices.Contains(w.filtered, [2]*node{b, a})
 }
 
-func (w *world) linksOf(n *node) ownership.Links {
-	var out ownership.Links
+func (w *world) linksOf(n *node) liveness.Links {
+	var out liveness.Links
 	for link := range w.links() {
 		mac := n.ports[link].mac
 		l := lb.Link{Name: linkNames[link], Index: link + 1, MAC: mac[:], ARP: w.hasCarrier(n, link)}

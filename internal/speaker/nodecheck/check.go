@@ -8,6 +8,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/l2/driver"
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/net/link"
@@ -101,7 +102,7 @@ func (c *Check) report(links []lb.Link, addresses []serviceAddress) {
 	settings := readNodeSettings(c.root, links)
 	if off := settings.notForwarding(addresses); !slices.Equal(off, c.notForwarding) {
 		c.notForwarding = off
-		c.deps.Layer2.Post(ownership.NotForwarding(off))
+		c.deps.Layer2.Post(liveness.NotForwarding(off))
 	}
 	found := append(notAnswering(c.deps.Layer2.Announcer.Silent()), nodeProblems(settings, links, addresses)...)
 	c.reversePath.update(settings, links, addresses, time.Now())
