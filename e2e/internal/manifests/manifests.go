@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// PoolWithPing is an IPAddressPool on the LAN of the lab, and its L2Advertisement, as in the README.
+// PoolWithPing is an IPAddressPool on the LAN of the lab, and its L2Advertisement.
 //
 //go:embed pool.yaml
 var PoolWithPing string
