@@ -2,7 +2,6 @@ package nodefailure
 
 import (
 	"errors"
-	"slices"
 	"time"
 )
 
@@ -12,8 +11,6 @@ const (
 	actionTimeout = 5 * time.Second
 	// maxAttempts limits the attempts for one verdict. An admission webhook may refuse the writes for good.
 	maxAttempts = 12
-	// leaderFirst is how long the other replicas leave the Services of a dead node to the leader.
-	leaderFirst = 400 * time.Millisecond
 )
 
 // errLater asks for another attempt. It does not count as a failure.
@@ -54,29 +51,4 @@ func (a *attempts) try(action func() error, giveUp func(error)) time.Duration {
 		giveUp(err)
 	}
 	return 0
-}
-
-// standbyTurn follows an action that should succeed once whenever something new is dead, after the leader has had its chance.
-type standbyTurn[T comparable] struct {
-	// dead is from the last verdict. The action begins at the time "due".
-	dead     []T
-	due      time.Time
-	attempts attempts
-}
-
-// take runs the action if it is due, as [attempts.try] does.
-func (s *standbyTurn[T]) take(dead []T, now time.Time, action func() error, giveUp func(error)) time.Duration {
-	isNew := func(item T) bool { return !slices.Contains(s.dead, item) }
-	if slices.ContainsFunc(dead, isNew) {
-		s.due = now.Add(leaderFirst)
-		s.attempts = attempts{}
-	}
-	s.dead = dead
-	switch {
-	case len(dead) == 0:
-		return 0
-	case now.Before(s.due):
-		return s.due.Sub(now)
-	}
-	return s.attempts.try(action, giveUp)
 }

@@ -93,12 +93,6 @@ func NewDetector(o Options) *Detector {
 		}
 		endpoints := &deadEndpoints{logger: o.Logger, api: o.API, cache: o.Cache, class: o.Class, confined: o.Pods.SliceConfined}
 		d.pods = consumer{act: newMarker(o.Logger, pods, endpoints).act} // it becomes idle when it has its permissions
-		conditions := &teller{logger: o.Logger, api: o.API, cache: o.Cache, events: o.Pods.Events, class: o.Class, leads: o.Leads, health: d.health}
-		d.lists.act = func(ctx context.Context, v deadpods.Verdict, now time.Time) time.Duration {
-			afterLists := lists.act(ctx, v, now)
-			afterConditions := conditions.act(ctx, v, now)
-			return max(afterLists, afterConditions)
-		}
 	}
 	return d
 }

@@ -11,8 +11,7 @@
 //   - Lists of nodes, in the Services of pools with nodeAddresses, leave the node out. That needs no permission for pods. The leader gets
 //     [Detector.Troubles] through package services. A standby removes the addresses itself if the leader has not done so.
 //
-// The second consumer also keeps [Detector.Survey], from which package services tells whether the clients of a Service fail. If all pods of a
-// Service are dead and the leader has not said so, a standby does.
+// The second consumer also keeps [Detector.Survey], from which package services tells whether the clients of a Service fail.
 //
 // The time that is reported for a removal leaves out how long the reports were under way, because the clocks of the nodes may differ.
 // While etcd elects a leader, that is a second or two.
@@ -24,5 +23,5 @@
 //   - marker.go: on which nodes is there work for pods? pods.go, endpoints.go: which requests does it take? share.go: which replica sends them?
 //   - reads.go: what is read for that? workloads.go: would a mark endanger a pod? podmarks.go, endpointmarks.go: what does a mark look like?
 //   - health.go: which nodes are dead or unfit? comeback.go: is the report of a node older than its boot?
-//   - unlister.go, teller.go: what does a standby write?
+//   - unlister.go: what does a standby write?
 package nodefailure

@@ -91,17 +91,6 @@ func familyOf(slice *discoveryv1.EndpointSlice) serviceFamily {
 	return serviceFamily{slice.Labels[discoveryv1.LabelServiceName], slice.AddressType}
 }
 
-// endpointsIn returns the endpoints in a namespace, by the name of their Service.
-func endpointsIn(ctx context.Context, api client.Reader, namespace string) (map[string][]lb.Endpoint, error) {
-	all, err := slicesIn(ctx, api, namespace)
-	out := map[string][]lb.Endpoint{}
-	for i := range all {
-		name := all[i].Labels[discoveryv1.LabelServiceName]
-		out[name] = append(out[name], kube.Endpoints(all[i:i+1])...)
-	}
-	return out, err
-}
-
 // slicesIn lists the EndpointSlices of a namespace.
 func slicesIn(ctx context.Context, api client.Reader, namespace string) ([]discoveryv1.EndpointSlice, error) {
 	var list discoveryv1.EndpointSliceList

@@ -18,8 +18,12 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// listWriters is the number of concurrent writes to Services.
-const listWriters = 8
+const (
+	// leaderFirst is how long the other replicas leave the removal of a dead node to the leader.
+	leaderFirst = 400 * time.Millisecond
+	// listWriters is the number of concurrent writes to Services.
+	listWriters = 8
+)
 
 // unlister is the consumer for the Services that list nodes. The leader writes those from the health of the nodes. The other replicas remove the
 // addresses of a dead node themselves, once, because the leader may be on that node. They only remove, and a leader would remove the same.
@@ -32,14 +36,29 @@ type unlister struct {
 	leads  func() bool
 	health *nodeHealth
 
-	turn standbyTurn[netip.Addr]
+	// dead holds the dead addresses of the last verdict. Their removal begins at the time "due".
+	dead     []netip.Addr
+	due      time.Time
+	attempts attempts
 }
 
 // act carries out a verdict. It returns the pause before the next attempt, or 0 if nothing is left to do.
 func (u *unlister) act(ctx context.Context, v deadpods.Verdict, now time.Time) time.Duration {
 	u.health.setVerdict(v)
 	dead := u.health.current().deadAddresses(v.Suspected)
-	return u.turn.take(dead, now, func() error { return u.remove(ctx, dead) }, func(err error) {
+	isNew := func(a netip.Addr) bool { return !slices.Contains(u.dead, a) }
+	if slices.ContainsFunc(dead, isNew) {
+		u.due = now.Add(leaderFirst)
+		u.attempts = attempts{}
+	}
+	u.dead = dead
+	switch {
+	case len(dead) == 0:
+		return 0
+	case now.Before(u.due):
+		return u.due.Sub(now)
+	}
+	return u.attempts.try(func() error { return u.remove(ctx, dead) }, func(err error) {
 		level.Info(u.logger).Log("msg", "the addresses of a dead node are left to the leader", "error", err)
 	})
 }
