@@ -2,7 +2,6 @@ package bgp
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -11,10 +10,9 @@ import (
 
 	"github.com/go-kit/log/level"
 	"github.com/vishvananda/netlink"
-	"github.com/vishvananda/netlink/nl"
-	"golang.org/x/sys/unix"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/net/linkevents"
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
@@ -58,17 +56,7 @@ const (
 // receiveLinkChanges signals each change of a link or an address, until ctx ends.
 func receiveLinkChanges(ctx context.Context, changed wake.Signal) {
 	for ctx.Err() == nil {
-		socket, err := nl.Subscribe(unix.NETLINK_ROUTE, unix.RTNLGRP_LINK, unix.RTNLGRP_IPV4_IFADDR, unix.RTNLGRP_IPV6_IFADDR)
-		if err == nil {
-			stop := context.AfterFunc(ctx, socket.Close)
-			for err == nil || errors.Is(err, unix.ENOBUFS) { // messages only trigger a check, so losing some in an overrun is harmless
-				changed.Notify()
-				_, _, err = socket.Receive()
-			}
-			if stop() {
-				socket.Close()
-			}
-		}
+		_ = linkevents.Watch(ctx, changed) // the speaker's watcher of links logs such errors
 		wake.Pause(ctx, linkRetryInterval)
 	}
 }

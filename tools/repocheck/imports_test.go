@@ -102,8 +102,9 @@ var rules = map[string]rule{
 	"internal/kube/status":        {reason: ioPackage, mayImport: []string{"internal/lb"}},
 	"internal/controller/leader":  {reason: ioPackage, mayImport: []string{"internal/kube/access"}},
 	"internal/l2/responder":       {reason: ioPackage, mayImport: []string{"internal/lb", "internal/net/rawpacket"}},
-	"internal/net/link":           {reason: ioPackage, mayImport: []string{"internal/lb", "internal/net/rawpacket"}},
-	"internal/bgp":                {reason: ioPackage, mayImport: []string{"internal/lb"}},
+	"internal/net/linkevents":     {reason: ioPackage, mayImport: []string{"internal/lb", "internal/net/rawpacket"}},
+	"internal/net/link":           {reason: ioPackage, mayImport: []string{"internal/lb", "internal/net/linkevents", "internal/net/rawpacket"}},
+	"internal/bgp":                {reason: ioPackage, mayImport: []string{"internal/lb", "internal/net/linkevents"}},
 	"internal/bfd":                {reason: ioPackage, mayImport: []string{"internal/lb", "internal/net/rawpacket"}},
 	"internal/l2/gossip":          {reason: ioPackage, mayImport: []string{"internal/net/datagram"}},
 
@@ -125,7 +126,7 @@ var rules = map[string]rule{
 	"controller": {reason: program, parts: "internal/controller/", mayImport: slices.Concat(apis, core, common,
 		[]string{"internal/ipam", "internal/plan", "internal/outlook", "internal/deadpods", "internal/kube/policy", "internal/diagnosis/statuspage"})},
 	"speaker": {reason: program, parts: "internal/speaker/", mayImport: slices.Concat(apis, core, common,
-		[]string{"internal/plan", "internal/l2/responder", "internal/bgp", "internal/bfd", "internal/l2/gossip", "internal/l2/liveness", "internal/l2/grading", "internal/l2/ownership", "internal/l2/driver", "internal/l2/ping", "internal/apiaddress/member", "internal/net/rawpacket"})},
+		[]string{"internal/plan", "internal/l2/responder", "internal/bgp", "internal/bfd", "internal/l2/gossip", "internal/l2/liveness", "internal/l2/grading", "internal/l2/ownership", "internal/l2/driver", "internal/l2/ping", "internal/apiaddress/member", "internal/net/linkevents", "internal/net/rawpacket"})},
 	"cmd/kubectl-herald": {reason: plugin, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/plan", "internal/diagnosis", "internal/diagnosis/clusterreader", "internal/diagnosis/statuspage", "internal/kube", "internal/kube/policy", "internal/controller/webhook", "internal/kube/access", "internal/diagnosis/arpquery", "internal/diagnosis/dhcpquery", "internal/diagnosis/adoption", "internal/diagnosis/doctor", "internal/diagnosis/prediction", "internal/diagnosis/proposal", "internal/diagnosis/reach", "internal/diagnosis/connect", "internal/apiaddress"})},
 }
 

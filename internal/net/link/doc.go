@@ -1,4 +1,4 @@
-// Package link watches the network interfaces of this node. After every netlink message about a link or an address, it reads all links and
+// Package link watches the network interfaces of this node. After each change that package linkevents reports, it reads all links and
 // addresses again. It then decides which links can be used to announce addresses. It needs no privileges.
 //
 //   - watcher.go: [Watcher] has the current links, and signals when the usable links change.

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/net/linkevents"
 	"github.com/herald-lb/herald/internal/net/rawpacket"
 	"github.com/herald-lb/herald/internal/process/wake"
 )
@@ -57,19 +58,18 @@ func WatchGateways(ctx context.Context, found func([]lb.Gateway)) error {
 	return nil
 }
 
-// dropOtherRoutes makes the kernel drop the messages about routes that are not default routes.
+// dropOtherRoutes makes the kernel drop the messages about routes that are not default routes,
+// and those about new addresses.
 func dropOtherRoutes(fd int) error {
 	const (
 		typeOffset   = 4                       // nlmsghdr.nlmsg_type
 		lengthOffset = unix.SizeofNlMsghdr + 1 // rtmsg.rtm_dst_len
 	)
-	asLoaded := func(kind uint16) uint32 { // a filter loads in the byte order of the network, and netlink uses that of the host
-		return uint32(binary.BigEndian.Uint16(binary.NativeEndian.AppendUint16(nil, kind)))
-	}
 	return rawpacket.SetFilter(fd, []bpf.Instruction{
 		bpf.LoadAbsolute{Off: typeOffset, Size: 2},
-		bpf.JumpIf{Cond: bpf.JumpEqual, Val: asLoaded(unix.RTM_NEWROUTE), SkipTrue: 1},
-		bpf.JumpIf{Cond: bpf.JumpEqual, Val: asLoaded(unix.RTM_DELROUTE), SkipFalse: 2},
+		bpf.JumpIf{Cond: bpf.JumpEqual, Val: linkevents.LoadedType(unix.RTM_NEWADDR), SkipTrue: 5},
+		bpf.JumpIf{Cond: bpf.JumpEqual, Val: linkevents.LoadedType(unix.RTM_NEWROUTE), SkipTrue: 1},
+		bpf.JumpIf{Cond: bpf.JumpEqual, Val: linkevents.LoadedType(unix.RTM_DELROUTE), SkipFalse: 2},
 		bpf.LoadAbsolute{Off: lengthOffset, Size: 1},
 		bpf.JumpIf{Cond: bpf.JumpEqual, Val: 0, SkipFalse: 1},
 		bpf.RetConstant{Val: ^uint32(0)}, // pass

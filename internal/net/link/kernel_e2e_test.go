@@ -10,10 +10,12 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/go-kit/log"
+	"github.com/vishvananda/netlink"
 
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/net/nstest"
@@ -36,7 +38,11 @@ func ip(t *testing.T, arguments string) {
 // startWatcher starts a Watcher. After the test it deletes the link lan0.
 func startWatcher(t *testing.T, exclude ...*regexp.Regexp) *Watcher {
 	t.Helper()
-	w := New(log.NewLogfmtLogger(t.Output()), exclude)
+	return start(t, New(log.NewLogfmtLogger(t.Output()), exclude))
+}
+
+func start(t *testing.T, w *Watcher) *Watcher {
+	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- w.Start(ctx) }()
@@ -178,6 +184,51 @@ func TestAddressWithoutANetwork(t *testing.T) {
 	ip(t, "route add 2001:db8::/64 dev lan0 proto ra")
 	ip(t, "address add 2001:db8::5/128 dev lan0 nodad")
 	awaitSignal(t, w, func(l lb.Link) bool { return slices.Contains(l.Addrs, netip.MustParsePrefix("2001:db8::5/64")) })
+}
+
+func TestAddressesOfServicesAreReadOnlyOnRequest(t *testing.T) {
+	var listings atomic.Int32
+	w := New(log.NewNopLogger(), nil)
+	w.list = func() ([]netlink.Link, []netlink.Addr, error) {
+		listings.Add(1)
+		return list()
+	}
+	ip(t, "link add kube-dummy-if type bridge")
+	t.Cleanup(func() { ip(t, "link delete kube-dummy-if") })
+	start(t, w)
+	await(t, w, "kube-dummy-if", "down")
+	ip(t, "link add kube-ipvs0 type veth peer name lan1")
+	await(t, w, "kube-ipvs0", "down")
+
+	const services = 20
+	for _, name := range []string{"kube-dummy-if", "kube-ipvs0"} {
+		listings.Store(0)
+		for i := 1; i <= services; i++ {
+			ip(t, fmt.Sprintf("address add 10.96.0.%d/32 dev %s", i, name))
+			ip(t, fmt.Sprintf("address add fd00:96::%d/128 dev %s nodad", i, name))
+			ip(t, fmt.Sprintf("address delete fd00:96::%d/128 dev %s", i, name))
+		}
+		if n := listings.Load(); n > services/2 { // the new links may still cause a few
+			t.Errorf("%d Services on %s have caused %d listings", services, name, n)
+		}
+		w.RefreshServiceLinks(t.Context())
+		if l, _ := find(w, name); len(l.Addrs) != services {
+			t.Errorf("%s has %d addresses, want %d", name, len(l.Addrs), services)
+		}
+	}
+
+	// With another name, the same link counts again.
+	began := time.Now()
+	ip(t, "link set kube-ipvs0 name lan0")
+	ip(t, "link set lan1 up")
+	ip(t, "link set lan0 up")
+	await(t, w, "lan0", "")
+	own := netip.MustParsePrefix("192.0.2.1/24")
+	ip(t, "address add "+own.String()+" dev lan0")
+	awaitSignal(t, w, func(l lb.Link) bool { return slices.Contains(l.Addrs, own) })
+	if time.Since(began) > resyncEvery/2 {
+		t.Error("only the regular listing has found the address")
+	}
 }
 
 func TestExcludedLinkStaysExcluded(t *testing.T) {

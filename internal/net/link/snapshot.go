@@ -122,6 +122,7 @@ func hasNoNetwork(a netlink.Addr) bool {
 // withNetworks replaces the prefix length of each /128 address with the prefix length of its network. A /128 address stays unchanged if the
 // link has another address in that network, because the /128 address may then be a virtual address that moves between nodes.
 func withNetworks(addrs []netlink.Addr, routes []netlink.Route) []netlink.Addr {
+	routes = slices.DeleteFunc(slices.Clone(routes), leadsToNoNetwork) // each /128 has a route
 	out := slices.Clone(addrs)
 	for i, a := range addrs {
 		network := networkOf(a, routes)
@@ -135,13 +136,20 @@ func withNetworks(addrs []netlink.Addr, routes []netlink.Route) []netlink.Addr {
 	return out
 }
 
-// networkOf looks up the network of an address in the on-link routes (routes without a gateway). The kernel learns these routes from router advertisements.
+// leadsToNoNetwork reports whether a route is anything but the on-link route of a network. The
+// kernel learns such routes from router advertisements.
+func leadsToNoNetwork(r netlink.Route) bool {
+	if len(r.Gw) > 0 || isDefault(r) {
+		return true
+	}
+	ones, bits := r.Dst.Mask.Size()
+	return ones == bits
+}
+
+// networkOf looks up the network of an address in the on-link routes of networks.
 func networkOf(a netlink.Addr, routes []netlink.Route) *net.IPNet {
 	for _, r := range routes {
-		if r.LinkIndex != a.LinkIndex || len(r.Gw) > 0 || isDefault(r) || !r.Dst.Contains(a.IP) {
-			continue
-		}
-		if ones, bits := r.Dst.Mask.Size(); ones < bits {
+		if r.LinkIndex == a.LinkIndex && r.Dst.Contains(a.IP) {
 			return r.Dst
 		}
 	}

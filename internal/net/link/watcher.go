@@ -14,10 +14,9 @@ import (
 	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 	"github.com/vishvananda/netlink"
-	"github.com/vishvananda/netlink/nl"
-	"golang.org/x/sys/unix"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/net/linkevents"
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
@@ -29,6 +28,8 @@ type Watcher struct {
 	changed wake.Signal
 	dirty   wake.Signal // the kernel has reported a change
 	list    func() ([]netlink.Link, []netlink.Addr, error)
+	// updating keeps an older list from replacing a newer one.
+	updating sync.Mutex
 }
 
 // New returns a Watcher. Links with a name that matches an exclude pattern are never usable.
@@ -37,11 +38,24 @@ func New(logger log.Logger, exclude []*regexp.Regexp) *Watcher {
 }
 
 // Links returns all links except the loopback link, sorted by name. The slice is shared: do not change it.
+// The addresses on a link of Services may be a minute old: see [Watcher.RefreshServiceLinks].
 func (w *Watcher) Links() []lb.Link {
 	if links := w.links.Load(); links != nil {
 		return *links
 	}
 	return nil
+}
+
+// RefreshServiceLinks reads the addresses on the links of Services, if this node has such a link.
+// The Watcher does not follow their changes: see package linkevents.
+func (w *Watcher) RefreshServiceLinks(ctx context.Context) {
+	holdsServices := func(l lb.Link) bool { return linkevents.IsServiceLink(l.Name) }
+	if !slices.ContainsFunc(w.Links(), holdsServices) {
+		return
+	}
+	if err := w.update(ctx); err != nil {
+		w.dirty.Notify() // Start tries again, and logs the error
+	}
 }
 
 // Changed signals when the usable links change. A link is usable if addresses can be announced on it.
@@ -78,48 +92,34 @@ func (w *Watcher) Start(ctx context.Context) error {
 	}
 }
 
-// watch subscribes before it reads the links for the first time, so that it misses no change.
+// watch reads the links after each change, until an error occurs or ctx ends.
 func (w *Watcher) watch(ctx context.Context) error {
-	socket, err := nl.Subscribe(unix.NETLINK_ROUTE, unix.RTNLGRP_LINK, unix.RTNLGRP_IPV4_IFADDR, unix.RTNLGRP_IPV6_IFADDR)
-	if err != nil {
-		return fmt.Errorf("subscribe to link and address changes: %w", err)
-	}
 	var receiver sync.WaitGroup
-	failed := make(chan error, 1)
-	receiver.Go(func() { failed <- w.receive(socket) })
 	defer receiver.Wait()
-	defer socket.Close()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	failed := make(chan error, 1)
+	receiver.Go(func() { failed <- linkevents.Watch(ctx, w.dirty) })
 
 	ticker := time.NewTicker(resyncEvery)
 	defer ticker.Stop()
 	for {
-		if err := w.update(ctx); err != nil {
-			return err
-		}
 		select {
-		case <-ctx.Done():
-			return nil
 		case err := <-failed:
-			return fmt.Errorf("receive link and address changes: %w", err)
+			return err
 		case <-w.dirty:
 		case <-ticker.C:
 		}
-	}
-}
-
-// receive requests an update after every netlink message, until the socket is closed. The content of a message does not matter, because
-// each update reads all links. So a buffer overrun (ENOBUFS) loses nothing.
-func (w *Watcher) receive(socket *nl.NetlinkSocket) error {
-	for {
-		if _, _, err := socket.Receive(); err != nil && !errors.Is(err, unix.ENOBUFS) {
+		if err := w.update(ctx); err != nil {
 			return err
 		}
-		w.dirty.Notify()
 	}
 }
 
 // update reads all links, and signals if the usable links have changed.
 func (w *Watcher) update(ctx context.Context) error {
+	w.updating.Lock()
+	defer w.updating.Unlock()
 	links, addrs, err := w.completeList(ctx)
 	if err != nil {
 		return err

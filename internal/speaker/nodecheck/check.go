@@ -55,6 +55,7 @@ func (c *Check) Start(ctx context.Context) error {
 
 // Once checks the node now. Do not call it while Start runs.
 func (c *Check) Once(ctx context.Context) {
+	c.deps.Links.RefreshServiceLinks(ctx)
 	links := c.deps.Links.Links()
 	c.report(links, c.serviceAddresses(links))
 	c.deps.Host.refresh(ctx) // the link of IPVS is not usable, so it starts no round

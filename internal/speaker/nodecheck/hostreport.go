@@ -13,6 +13,7 @@ import (
 	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/net/link"
+	"github.com/herald-lb/herald/internal/net/linkevents"
 	"github.com/herald-lb/herald/internal/report"
 )
 
@@ -70,11 +71,11 @@ func describeHost(s HostSettings, links []lb.Link, node lb.Node, usesIPVS bool) 
 	if s.MetricsPort != 0 {
 		h.Ports = append(h.Ports, lb.Port{Protocol: "TCP", Number: uint16(s.MetricsPort)})
 	}
-	h.KubeRouter = holdsServices(links, kubeRouterLink)
+	h.KubeRouter = holdsServices(links, linkevents.KubeRouterLink)
 	h.IPVS = usesIPVS || h.KubeRouter
 	h.Cilium = slices.ContainsFunc(links, func(l lb.Link) bool { return l.Name == ciliumLink })
 	for _, l := range links {
-		if l.Name == lb.IPVSLink || l.Name == kubeRouterLink {
+		if linkevents.IsServiceLink(l.Name) {
 			continue
 		}
 		for _, p := range l.Addrs {

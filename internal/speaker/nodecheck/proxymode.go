@@ -15,9 +15,7 @@ import (
 const (
 	// proxyModeURL is where kube-proxy tells its mode, with the default of its flag --metrics-bind-address.
 	proxyModeURL = "http://127.0.0.1:10249/proxyMode"
-	// kubeRouterLink is to the service proxy of kube-router what lb.IPVSLink is to kube-proxy.
-	kubeRouterLink = "kube-dummy-if"
-	ciliumLink     = "cilium_host"
+	ciliumLink   = "cilium_host"
 )
 
 // holdsServices reports whether a link has the addresses of Services. A proxy that uses it adds at least that of the Service "kubernetes".

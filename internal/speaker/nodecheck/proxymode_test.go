@@ -51,13 +51,13 @@ func TestALeftoverLinkIsNoIPVS(t *testing.T) {
 
 func TestOtherProxiesAreReported(t *testing.T) {
 	// Released controllers know only the first line, and skip the others.
-	for name, want := range map[string]string{kubeRouterLink: "kube-proxy uses IPVS\nlink kube-dummy-if\n", ciliumLink: "link cilium_host\n"} {
+	for name, want := range map[string]string{"kube-dummy-if": "kube-proxy uses IPVS\nlink kube-dummy-if\n", ciliumLink: "link cilium_host\n"} {
 		host := describeHost(HostSettings{}, linkWithAddress(name, "10.96.0.1/32"), lb.Node{}, false)
 		if text := report.Conditions(report.Node{Host: &host})[0].Message; !strings.HasPrefix(text, want) {
 			t.Errorf("with %s, the report is %q", name, text)
 		}
 	}
-	if describeHost(HostSettings{}, linkWithAddress(kubeRouterLink, "fe80::1/64"), lb.Node{}, false).IPVS {
+	if describeHost(HostSettings{}, linkWithAddress("kube-dummy-if", "fe80::1/64"), lb.Node{}, false).IPVS {
 		t.Error("a link without the addresses of Services counts")
 	}
 }
