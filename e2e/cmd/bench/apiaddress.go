@@ -125,23 +125,30 @@ func (c apiCluster) failover(ctx context.Context) error {
 			return herald.SignalOn(ctx, l, n, herald.APIServerProcess, name)
 		}
 	}
-	for _, fault := range []struct {
-		name       string
-		begin, end func(context.Context, lab.Host) error
-	}{
+	return c.measureOutages(ctx, []apiFault{
 		{"hang", signal("STOP"), signal("CONT")},
 		{"kill", signal("KILL"), func(ctx context.Context, n lab.Host) error { return herald.ReplaceAPIServer(ctx, l, n, apiAddress, 0) }}, // without the backoff of the kubelet
 		{"power", l.Kill, func(ctx context.Context, n lab.Host) error {
 			return errors.Join(c.restartKeepalived(ctx, n), l.PowerOn(ctx, n))
 		}},
-	} {
+	})
+}
+
+// apiFault is a fault of the owner.
+type apiFault struct {
+	name       string
+	begin, end func(context.Context, lab.Host) error
+}
+
+func (c apiCluster) measureOutages(ctx context.Context, faults []apiFault) error {
+	for _, fault := range faults {
 		var outages []float64
 		for range c.runs {
 			owner, err := c.awaitHealthy(ctx)
 			if err != nil {
 				return err
 			}
-			p := herald.ProbeAPI(l, apiAddress, 0)
+			p := herald.ProbeAPI(c.cluster, apiAddress, 0)
 			steady := func() error { return awaitSteady(ctx, p) }
 			err = steps(steady, func() error { return fault.begin(ctx, owner) }, steady) // at the fault, the client knows the MAC address of the owner
 			outages = append(outages, milliseconds(p.Stop().Outage))

@@ -31,10 +31,11 @@ var experiments = []experiment{
 	{name: "cable", what: "layer 2: the owner's cable is pulled", simulated: lightNodes, standard: true, compared: true, together: true, runs: 7, measure: sequence("cable")},
 	{name: "keepalived", what: "the same with keepalived, and its CPU at rest", standard: true, runs: 5, measure: keepalived},
 	{name: "assign", what: "time to an address: at 10 Services a second, and for 3,000 at once", simulated: lightNodes, standard: true, compared: true, runs: 2, measure: assign},
-	{name: "announce", what: "5,000 Services are created and announced: CPU time", simulated: bulkServices, standard: true, compared: true, measure: announce},
+	{name: "announce", what: "5,000 Services are created and announced: CPU time, also for the first 500", simulated: bulkServices, standard: true, compared: true, measure: announce},
 	{name: "gratuitous", what: "10,000 Services: a cable is pulled, time to the last gratuitous ARP", simulated: bulkServices, standard: true, compared: true, runs: 1, measure: gratuitous},
 	{name: "memory", what: "10,000 Services and two routers: memory of a speaker", simulated: bulkServices, standard: true, compared: true, measure: memory},
 
+	{name: "ipvs", what: "1,200 addresses appear on kube-ipvs0, 50 a second: CPU time", simulated: bulkServices + "; kube-ipvs0, by a bridge", compared: true, measure: ipvsAddresses},
 	{name: "power", what: "layer 2: the owner loses power", simulated: lightNodes, compared: true, together: true, runs: 10, measure: sequence("power")},
 	{name: "ring100", what: "layer 2: the owner's cable is pulled, with 100 speakers", simulated: lightNodes + "; 97 speakers, which only gossip", runs: 20, measure: cableInLargeRing},
 	{name: "dead-owner", what: "the owner loses power, with a pod of the Service", simulated: lightNodes, compared: true, runs: 20, measure: sequence("dead-owner")},
@@ -50,6 +51,8 @@ var experiments = []experiment{
 	{name: "api-start", what: "address of the API server, beside keepalived: all nodes lose power", runs: 5, measure: withBothAtOnce(apiCluster.start)},
 	{name: "api-failover", what: "the same: faults of the owner", runs: 5, measure: withBoth(apiCluster.failover)},
 	{name: "api-restarts", what: "the same: the API servers restart in turn", runs: 5, measure: withBoth(apiCluster.restarts)},
+	{name: "api-members", what: "address of the API server: the owner's cable is pulled, or its member crashes", simulated: "the API servers", compared: true, together: true, runs: 5, measure: apiMembers},
+	{name: "connections", what: "50 speakers with --ml-wan-config, 100 new Services at 10 a second: TCP connections", simulated: bulkServices, compared: true, runs: 3, measure: connections},
 }
 
 // choose returns the experiments in a comma-separated list, or the standard ones if it is empty.

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -29,8 +27,6 @@ const (
 	homelabTimeout = 900 * time.Millisecond
 	// longestOutage is longer than Kubernetes alone needs.
 	longestOutage = 90 * time.Second
-	// memberProgram names the member for the address of the API server among the programs of a host.
-	memberProgram = "member"
 )
 
 const homelabPool = `
@@ -139,34 +135,6 @@ func (c *homelabCluster) create(ctx context.Context) error {
 		c.addresses = append(c.addresses, addresses...)
 	}
 	c.progress("the cluster is ready")
-	return nil
-}
-
-// startMembers runs the members for the address of the API server. Light nodes have no static pods, so the members run beside the nodes.
-func (c *homelabCluster) startMembers(ctx context.Context, nodes ...lab.Host) error {
-	program, err := filepath.Abs(filepath.Join(c.tested, "build", "bin", "speaker"))
-	if err != nil {
-		return err
-	}
-	l := c.cluster.NetnsOnly()
-	for _, node := range nodes {
-		key := filepath.Join(l.HostDir(node), "member-key")
-		command := []string{program, "api-server-address", "--address", apiAddress.String(), "--key-file", key}
-		err := steps(
-			func() error { return os.MkdirAll(l.HostDir(node), 0o755) },
-			func() error { return os.RemoveAll(key) },
-			func() error {
-				_, err := l.Exec(ctx, node, append(command, "--derive-key-from", l.Kubeconfig())...)
-				return err
-			},
-			func() error {
-				return l.Start(ctx, node, memberProgram, append(command, "--node-name", string(node))...)
-			},
-		)
-		if err != nil {
-			return err
-		}
-	}
 	return nil
 }
 

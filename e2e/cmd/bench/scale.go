@@ -13,6 +13,7 @@ import (
 )
 
 // announce measures the CPU time from the first new Service until Herald has written the last status.
+// It pauses after a tenth of the Services, to show how the cost grows with their number.
 func announce(ctx context.Context, t *trial) error {
 	if err := t.newBulk(ctx, bulkLayer2); err != nil {
 		return err
@@ -21,26 +22,27 @@ func announce(ctx context.Context, t *trial) error {
 	if err != nil {
 		return err
 	}
-	processes, err := t.processes(ctx, pods)
-	if err != nil {
+	if err := t.awaitQuiet(ctx); err != nil { // the start must not count for the first tenth
 		return err
 	}
 	return t.profiled(ctx, t.experiment, pods[:2], func() error {
-		var before, after []usage
-		err := steps(
-			func() (err error) { before, err = t.readUsage(ctx, processes); return err },
-			func() error { return t.growBulk(ctx, t.services/2) },
-			func() (err error) { after, err = t.readUsage(ctx, processes); return err },
-		)
+		tenth, err := t.cpuDuring(ctx, pods, func() error { return t.growBulk(ctx, t.services/20) })
 		if err != nil {
 			return err
 		}
-		var seconds []float64
-		for i := range after {
-			seconds = append(seconds, (after[i].cpu - before[i].cpu).Seconds())
+		rest, err := t.cpuDuring(ctx, pods, func() error { return t.growBulk(ctx, t.services/2) })
+		if err != nil {
+			return err
 		}
-		t.add("CPU of the controller", "s", seconds[0])
-		t.add("CPU of a speaker", "s", seconds[1:]...)
+		var all, growth []float64
+		for i := range pods {
+			all = append(all, tenth[i]+rest[i])
+			growth = append(growth, all[i]/tenth[i])
+		}
+		t.add("CPU of the controller", "s", all[0])
+		t.add("CPU of a speaker", "s", all[1:]...)
+		t.add("CPU of a speaker, first tenth", "s", tenth[1:]...)
+		t.add("CPU of a speaker, all against the first tenth", "×", growth[1:]...)
 		return t.addMemory(ctx, pods)
 	})
 }

@@ -73,6 +73,27 @@ func (t *trial) readUsage(ctx context.Context, processes []process) (all []usage
 	return all, nil
 }
 
+// cpuDuring returns the seconds of CPU time that each pod uses while a function runs.
+func (t *trial) cpuDuring(ctx context.Context, pods []*corev1.Pod, work func() error) ([]float64, error) {
+	processes, err := t.processes(ctx, pods)
+	if err != nil {
+		return nil, err
+	}
+	before, err := t.readUsage(ctx, processes)
+	if err != nil {
+		return nil, err
+	}
+	if err := work(); err != nil {
+		return nil, err
+	}
+	after, err := t.readUsage(ctx, processes)
+	var seconds []float64
+	for i := range after {
+		seconds = append(seconds, (after[i].cpu - before[i].cpu).Seconds())
+	}
+	return seconds, err
+}
+
 // parseUsage adds up the files schedstat and status of threads. Only the lines of schedstat begin with a number, which is the CPU time.
 func parseUsage(text string) (u usage) {
 	for line := range strings.Lines(text) {
