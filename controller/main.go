@@ -40,6 +40,7 @@ import (
 	"github.com/herald-lb/herald/internal/controller/snapshot"
 	"github.com/herald-lb/herald/internal/diagnosis/statuspage"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/startup"
 	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/kube/transport"
 	"github.com/herald-lb/herald/internal/process"
@@ -120,7 +121,7 @@ func run(ctx context.Context, args []string) error {
 	if err := errors.Join(err, mgr.Add(source)); err != nil {
 		return err
 	}
-	if err := process.Run(ctx, mgr); err != nil {
+	if err := startup.Run(ctx, mgr); err != nil {
 		return err
 	}
 	if o.webhookMode != webhookOnly {

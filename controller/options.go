@@ -14,6 +14,7 @@ import (
 	"github.com/herald-lb/herald/internal/controller/leader"
 	"github.com/herald-lb/herald/internal/controller/webhook"
 	"github.com/herald-lb/herald/internal/ipam"
+	"github.com/herald-lb/herald/internal/kube/startup"
 	"github.com/herald-lb/herald/internal/process"
 )
 
@@ -24,7 +25,7 @@ const (
 )
 
 type options struct {
-	process.Flags
+	startup.Options
 	lease leader.Terms
 
 	// memberlistSecret names the Secret to create if it is missing. If the name is empty, no Secret is created.

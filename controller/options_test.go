@@ -10,6 +10,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/controller/leader"
 	"github.com/herald-lb/herald/internal/controller/webhook"
+	"github.com/herald-lb/herald/internal/kube/startup"
 	"github.com/herald-lb/herald/internal/process"
 )
 
@@ -18,7 +19,7 @@ var comparison = cmp.Options{cmp.AllowUnexported(options{}, webhookOptions{}), c
 // defaults returns the options that apply if no flag or environment variable is set.
 func defaults() options {
 	return options{
-		Flags:       process.Flags{MetricsPort: 9120, Namespace: "metallb-system", LogLevel: "info", HealthPort: 17472},
+		Options:     startup.Options{Flags: process.Flags{MetricsPort: 9120, Namespace: "metallb-system", LogLevel: "info", HealthPort: 17472}},
 		lease:       leader.Terms{Duration: 3 * time.Second, RenewDeadline: 2500 * time.Millisecond, RetryPeriod: 450 * time.Millisecond},
 		grace:       time.Minute,
 		reuseDelay:  5 * time.Minute,

@@ -11,6 +11,7 @@ import (
 
 	"github.com/go-kit/log"
 
+	"github.com/herald-lb/herald/internal/kube/startup"
 	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/net/link"
@@ -29,7 +30,7 @@ const (
 
 // options are the speaker's settings.
 type options struct {
-	process.Flags
+	startup.Options
 
 	node   lb.NodeName
 	gossip gossipOptions

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"github.com/herald-lb/herald/internal/kube/startup"
 	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/process"
 )
@@ -19,7 +20,7 @@ var fields = cmp.Options{cmp.AllowUnexported(options{}, gossipOptions{}, frrOpti
 // defaults returns the options that apply if no optional flag or environment variable is set.
 func defaults() options {
 	return options{
-		Flags:   process.Flags{MetricsPort: 9120, Namespace: "metallb-system", LogLevel: "info", HealthPort: 17472},
+		Options: startup.Options{Flags: process.Flags{MetricsPort: 9120, Namespace: "metallb-system", LogLevel: "info", HealthPort: 17472}},
 		node:    "node-a",
 		gossip:  gossipOptions{bindPort: 7946},
 		refresh: time.Minute, drainTime: 5 * time.Second, layer2DrainTime: 10 * time.Minute, restartTime: 30 * time.Second, watchInterval: 50 * time.Millisecond,
@@ -71,10 +72,10 @@ func TestOptions(t *testing.T) {
 			},
 			func(o *options) {
 				*o = options{
-					Flags: process.Flags{
+					Options: startup.Options{Flags: process.Flags{
 						MetricsPort: 7472, Namespace: "other", LogLevel: "debug", LoadBalancerClass: "herald", HealthPort: 8080,
 						PprofAddress: "127.0.0.1:6060", MetricsCertDir: "/metrics", PodName: "speaker-x",
-					},
+					}},
 					node: "node-b", ignoreExcludeLabel: true, drainTime: time.Minute, layer2DrainTime: time.Hour,
 					gossip: gossipOptions{bindAddr: "10.0.0.1", bindPort: 7947, labels: "app=metallb", secretKeyPath: "/key", wan: true},
 					host:   "10.0.0.1",

@@ -6,9 +6,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/herald-lb/herald/internal/kube/transport"
 	"github.com/herald-lb/herald/internal/process/logging"
-	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // Flags are the common flags.
@@ -26,10 +24,6 @@ type Flags struct {
 	MetricsCertDir string
 	PodName        string
 	TLS            TLSFlags
-	// ServerLeft is no flag. If it is set, it is notified when a client has left a silent API server.
-	ServerLeft wake.Signal
-	// Detour is no flag. If it is set, clients use it.
-	Detour *transport.Detour
 }
 
 // Register adds the flags to the set. The defaults come from the environment variables in MetalLB's manifests.

@@ -58,8 +58,8 @@ func (f *TLSFlags) check() error {
 	return nil
 }
 
-// warn logs a minimum version that RFC 8996 deprecates. The flag accepts these versions, because MetalLB's flag does.
-func (f *TLSFlags) warn(l log.Logger) {
+// Warn logs a minimum version that RFC 8996 deprecates. The flag accepts these versions, because MetalLB's flag does.
+func (f *TLSFlags) Warn(l log.Logger) {
 	if f.version == tls.VersionTLS10 || f.version == tls.VersionTLS11 {
 		level.Warn(l).Log("msg", "--tls-min-version allows an insecure TLS version: set VersionTLS12 or VersionTLS13", "version", f.minVersion)
 	}
@@ -73,9 +73,9 @@ func (f *TLSFlags) Apply(c *tls.Config) {
 	c.NextProtos = []string{"http/1.1"}
 }
 
-// limitHandshakes refuses connections from a client that connects too often. Any pod in the cluster can connect, and each TLS handshake takes
+// LimitHandshakes refuses connections from a client that connects too often. Any pod in the cluster can connect, and each TLS handshake takes
 // about 3 ms of CPU time. Clients whose addresses have the same hash share one limit.
-func limitHandshakes(c *tls.Config) {
+func LimitHandshakes(c *tls.Config) {
 	seed := maphash.MakeSeed()
 	limits := [256]*rate.Limiter{}
 	for i := range limits {

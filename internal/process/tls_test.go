@@ -28,7 +28,7 @@ func TestOldTLSVersionsWorkWithAWarning(t *testing.T) {
 		var c tls.Config
 		var logged strings.Builder
 		f.Apply(&c)
-		f.warn(log.NewLogfmtLogger(&logged))
+		f.Warn(log.NewLogfmtLogger(&logged))
 		if c.MinVersion != want.version || strings.Contains(logged.String(), "level=warn") != want.warning {
 			t.Errorf("%q: version %#x and log %q, want %+v", name, c.MinVersion, logged.String(), want)
 		}
@@ -38,7 +38,7 @@ func TestOldTLSVersionsWorkWithAWarning(t *testing.T) {
 func TestAFloodOfHandshakesIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var c tls.Config
-		limitHandshakes(&c)
+		LimitHandshakes(&c)
 		accepted := 0
 		for start := time.Now(); time.Since(start) < time.Minute; time.Sleep(time.Millisecond) {
 			if _, err := c.GetConfigForClient(from(1)); err == nil {

@@ -32,12 +32,12 @@ const (
 	program      = "the controller assigns addresses, the speaker announces them; the controller uses internal/plan to explain why a Service is not announced"
 	independent  = "many packages use it, so it must not depend on others"
 	plugin       = "it only reads objects and prints results; the logic belongs in internal/diagnosis"
-	processSetup = "it sets up both programs and knows nothing about load balancing"
+	processSetup = "it sets up both programs and knows nothing about load balancing; what needs the API server belongs in internal/kube/startup"
 )
 
 var (
 	apis   = []string{"api/v1beta1", "api/v1beta2"}
-	common = []string{"internal/kube/access", "internal/kube/reporting", "internal/kube/transport", "internal/kube/status", "internal/kube", "internal/process/logging", "internal/process/metrics", "internal/process", "internal/net/link"}
+	common = []string{"internal/kube/access", "internal/kube/reporting", "internal/kube/startup", "internal/kube/transport", "internal/kube/status", "internal/kube", "internal/process/logging", "internal/process/metrics", "internal/process", "internal/net/link"}
 	core   = []string{"internal/lb", "internal/fitness", "internal/config", "internal/report", "internal/report/event"}
 )
 
@@ -97,6 +97,7 @@ var rules = map[string]rule{
 	"internal/kube":               {reason: ioPackage, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/report", "internal/report/event", "internal/kube/access", "internal/kube/status"})},
 	"internal/controller/webhook": {reason: ioPackage, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/kube/access", "internal/kube/status"})},
 	"internal/kube/transport":     {reason: ioPackage, mayImport: []string{"internal/kube/access"}},
+	"internal/kube/startup":       {reason: ioPackage, mayImport: []string{"internal/kube/access", "internal/kube/transport", "internal/process", "internal/process/logging"}},
 	"internal/kube/reporting":     {reason: ioPackage, mayImport: slices.Concat(core, []string{"api/v1beta1", "internal/kube", "internal/kube/access", "internal/kube/status"})},
 	"internal/kube/policy":        {reason: ioPackage, mayImport: []string{"api/v1beta1", "internal/kube"}},
 	"internal/kube/status":        {reason: ioPackage, mayImport: []string{"internal/lb"}},
@@ -121,7 +122,7 @@ var rules = map[string]rule{
 	"internal/net/datagram":    {reason: independent},
 	"internal/net/rawpacket":   {reason: independent},
 	"internal/net/nstest":      {reason: independent},
-	"internal/process":         {reason: processSetup, mayImport: []string{"internal/kube/access", "internal/kube/transport", "internal/process/logging", "internal/process/metrics"}},
+	"internal/process":         {reason: processSetup, mayImport: []string{"internal/process/logging", "internal/process/metrics"}},
 
 	"controller": {reason: program, parts: "internal/controller/", mayImport: slices.Concat(apis, core, common,
 		[]string{"internal/ipam", "internal/plan", "internal/outlook", "internal/deadpods", "internal/kube/policy", "internal/diagnosis/statuspage"})},
@@ -210,6 +211,7 @@ func TestForbiddenImports(t *testing.T) {
 		"a part of the speaker imports the controller's":  {"internal/speaker/new", module + "/internal/controller/leader", true},
 		"a part of the controller imports another":        {"internal/controller/new", module + "/internal/controller/leader", false},
 		"a pure package uses the API server":              {"internal/ipam", "k8s.io/client-go/kubernetes", true},
+		"internal/process imports a package of kube":      {"internal/process", module + "/internal/kube/access", true},
 		"a pure package uses files":                       {"internal/plan", "os", true},
 		"the speaker imports memberlist":                  {"speaker", "github.com/hashicorp/memberlist", true},
 		"the speaker imports gobgp":                       {"speaker", "github.com/osrg/gobgp/v4/pkg/server", true},

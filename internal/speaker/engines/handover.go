@@ -9,7 +9,7 @@ import (
 	"github.com/go-kit/log/level"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
-	"github.com/herald-lb/herald/internal/process"
+	"github.com/herald-lb/herald/internal/kube/startup"
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
@@ -66,7 +66,7 @@ func (h handover) run(ctx context.Context, l log.Logger, mgr manager.Runnable) e
 	bfd := run(handingOver, h.bfd)
 	context.AfterFunc(ctx, h.quiet)
 
-	err := process.Run(ctx, mgr)
+	err := startup.Run(ctx, mgr)
 	stop()
 	err = errors.Join(err, <-bgp)
 	if err == nil {

@@ -1,4 +1,4 @@
-package process
+package startup
 
 import (
 	"cmp"
@@ -18,43 +18,54 @@ import (
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"github.com/herald-lb/herald/internal/kube/transport"
+	"github.com/herald-lb/herald/internal/process"
 	"github.com/herald-lb/herald/internal/process/logging"
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // shutdownTimeout is how long the manager waits for its runnables to stop.
 const shutdownTimeout = 3 * time.Second
 
+// Options configures a manager.
+type Options struct {
+	process.Flags
+	// ServerLeft is notified when a client has left a silent API server. It may be nil.
+	ServerLeft wake.Signal
+	// Detour gives clients other ways to the API server. It may be nil.
+	Detour *transport.Detour
+}
+
 // Manager returns a manager with the endpoints that the flags enable. The health endpoints listen on healthHost, or on all addresses if
 // healthHost is empty. The function "set" may change the manager's options. Manager also redirects the logs of libraries to l. It waits
 // until the API server answers, and returns the error of ctx if that ends first.
-func (f *Flags) Manager(ctx context.Context, l log.Logger, scheme *runtime.Scheme, objects cache.Options, healthHost string, set func(*ctrl.Options)) (ctrl.Manager, error) {
-	logr := logging.Logr(l, f.LogLevel)
+func (o Options) Manager(ctx context.Context, l log.Logger, scheme *runtime.Scheme, objects cache.Options, healthHost string, set func(*ctrl.Options)) (ctrl.Manager, error) {
+	logr := logging.Logr(l, o.LogLevel)
 	ctrl.SetLogger(logr)
 	klog.SetLogger(logr)
-	f.TLS.warn(l)
+	o.TLS.Warn(l)
 
 	cfg, err := ctrl.GetConfig()
 	if err != nil {
 		return nil, fmt.Errorf("find the API server: %w", err)
 	}
-	cfg = transport.Config(cfg, l, f.ServerLeft, cmp.Or(f.Detour, &transport.Detour{}))
+	cfg = transport.Config(cfg, l, o.ServerLeft, cmp.Or(o.Detour, &transport.Detour{}))
 	if err := transport.AwaitAPIServer(ctx, l, cfg); err != nil {
 		return nil, err
 	}
-	o := ctrl.Options{
+	m := ctrl.Options{
 		Scheme:                  scheme,
 		Logger:                  logr,
 		Cache:                   objects,
 		NewCache:                cache.New,
 		MapperProvider:          newMapper,
-		Metrics:                 f.metrics(),
-		HealthProbeBindAddress:  net.JoinHostPort(healthHost, strconv.Itoa(f.HealthPort)),
-		PprofBindAddress:        f.PprofAddress,
+		Metrics:                 o.metrics(),
+		HealthProbeBindAddress:  net.JoinHostPort(healthHost, strconv.Itoa(o.HealthPort)),
+		PprofBindAddress:        o.PprofAddress,
 		GracefulShutdownTimeout: new(shutdownTimeout),
 	}
-	set(&o)
-	o.NewCache = transport.RetryingCache(o.NewCache)
-	mgr, err := ctrl.NewManager(cfg, o)
+	set(&m)
+	m.NewCache = transport.RetryingCache(m.NewCache)
+	mgr, err := ctrl.NewManager(cfg, m)
 	if err != nil {
 		return nil, fmt.Errorf("create the manager: %w", err)
 	}
@@ -62,15 +73,15 @@ func (f *Flags) Manager(ctx context.Context, l log.Logger, scheme *runtime.Schem
 }
 
 // metrics returns the options of the HTTPS metrics endpoint. A client needs the RBAC permission "get" for the path that it requests.
-func (f *Flags) metrics() metricsserver.Options {
-	if f.MetricsPort == 0 {
+func (o Options) metrics() metricsserver.Options {
+	if o.MetricsPort == 0 {
 		return metricsserver.Options{BindAddress: "0"}
 	}
 	return metricsserver.Options{
-		BindAddress:    net.JoinHostPort("", strconv.Itoa(f.MetricsPort)),
+		BindAddress:    net.JoinHostPort("", strconv.Itoa(o.MetricsPort)),
 		SecureServing:  true,
 		FilterProvider: newMetricsAuth,
-		CertDir:        f.MetricsCertDir,
-		TLSOpts:        []func(*tls.Config){f.TLS.Apply, limitHandshakes},
+		CertDir:        o.MetricsCertDir,
+		TLSOpts:        []func(*tls.Config){o.TLS.Apply, process.LimitHandshakes},
 	}
 }
