@@ -91,7 +91,8 @@ func (t *Tracker) exchangeWith(n *node) {
 	t.out.Send = append(t.out.Send, Send{To: []Peer{n.Peer}, State: s})
 }
 
-// brokenPaths lets a new speaker know that some of its paths have answered before.
+// brokenPaths lets a new speaker know that some of its paths have answered before. Otherwise, a
+// rollout would give addresses back to a node whose switch port has failed.
 func (n *node) brokenPaths() (out []LinkPair) {
 	for _, p := range n.paths {
 		if p.broken() && p != n.gossipPath && len(out) < maxLinks {

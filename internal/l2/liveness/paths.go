@@ -255,7 +255,8 @@ func (e Neighbors) apply(t *Tracker) {
 	t.changed = true
 }
 
-// needsLookup reports whether clients may get the MAC address of a node whose speaker could not tell a change of it.
+// needsLookup reports whether clients may get the MAC address of a node whose speaker could not
+// tell a change of it. With the old one, they would have no service while that speaker is away.
 func (n *node) needsLookup() bool { return n.outOfTouch && n.standing.Forwards && !n.standing.Speaks }
 
 // listNodes passes on the addresses and MAC addresses of the other nodes, if they have changed. A speaker tells its MAC addresses itself. For other

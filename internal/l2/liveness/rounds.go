@@ -73,7 +73,8 @@ type silence struct {
 	alerted           Time
 	reported, refuted bool
 	refutedAt         Time
-	// covered means that nobody was asked about this path, because the gossip path to its node was refuted.
+	// covered means that nobody was asked about this path, because the gossip path to its node was
+	// refuted. When that ends, one more lost ping must not fail this path: its node may work.
 	covered bool
 	reliability
 
@@ -395,7 +396,8 @@ func (t *Tracker) judgeNode(p *path) {
 }
 
 // suspect speeds up the rounds, and asks the other speakers to check a path. A second request leaves them enough time to refute the suspicion.
-// If there are few of them, it asks in every second round: a few lost messages would otherwise let a working node fail.
+// If there are few of them, it asks in every second round: on a lossy network, two lost messages
+// would otherwise let one of two working nodes fail, and break its connections.
 func (t *Tracker) suspect(p *path) {
 	t.round.hurry = true
 	first := t.now >= p.alerted+doubtTolerance
