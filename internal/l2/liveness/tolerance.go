@@ -7,25 +7,19 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// After a false alarm, there is a tolerance of at least doubtTolerance. That lasts for firstDoubt, and twice as long after each further false
-// alarm, up to lastDoubt. doubtTolerance is also the shortest time between two suspicions of a node that only loses some packets.
+// For doubtTime after a false alarm, the tolerance is at least doubtTolerance. That is also the
+// shortest time between two suspicions of a node that only loses some packets.
 const (
 	doubtTolerance = time.Second
-	firstDoubt     = time.Minute
-	lastDoubt      = time.Hour
+	doubtTime      = time.Minute
 )
 
-// doubt is the period after a false alarm, in which this speaker is more patient. Otherwise, a node would lose its clients at each hiccup.
-type doubt struct {
-	ends   Time
-	length time.Duration
-}
+// doubt is the period after a false alarm, in which this speaker is more patient. Otherwise, a node
+// would lose its clients at each hiccup.
+type doubt struct{ ends Time }
 
 // renew records a false alarm.
-func (d *doubt) renew(now Time) {
-	d.length = min(max(2*d.length, firstDoubt), lastDoubt)
-	d.ends = now + d.length
-}
+func (d *doubt) renew(now Time) { d.ends = now + doubtTime }
 
 func (d doubt) tolerance(now Time) time.Duration {
 	if now < d.ends {

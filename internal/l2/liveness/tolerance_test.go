@@ -39,7 +39,7 @@ func TestWhatAFalseAlarmCosts(t *testing.T) {
 		"of the node":               {hiccups: []func(*fixture){hiccupOfNode}, node: time.Second, speaker: time.Second},
 		"of the node, a minute ago": {hiccups: []func(*fixture){hiccupOfNode}, later: time.Minute},
 		"two of the node, a minute ago": {
-			hiccups: []func(*fixture){hiccupOfNode, hiccupOfNode}, later: time.Minute, node: time.Second, speaker: time.Second,
+			hiccups: []func(*fixture){hiccupOfNode, hiccupOfNode}, later: time.Minute,
 		},
 		"of the speaker":               {hiccups: []func(*fixture){hiccupOfSpeaker}, speaker: time.Second},
 		"of the speaker, a minute ago": {hiccups: []func(*fixture){hiccupOfSpeaker}, later: time.Minute},
