@@ -92,8 +92,10 @@ type Driver struct {
 	// stepping guards the remaining fields.
 	stepping sync.Mutex
 	machine  *ownership.Machine
-	pinger   *ping.Pinger // nil until the first ping
+	pinger   ping.Pinger
 	replies  liveness.Replies
+	// pingErrorLogged keeps an error that each ping repeats from filling the log.
+	pingErrorLogged bool
 	// slowUntil is the time until which nobody waits for replies.
 	slowUntil ownership.Time
 	// onlyReplies is the memory for the events of a step at rest.
@@ -241,9 +243,7 @@ func (d *Driver) Start(ctx context.Context) error {
 	err = d.gossip.run(ctx)
 	stop()
 	running.Wait()
-	if d.pinger != nil {
-		d.pinger.Close()
-	}
+	d.pinger.Close()
 	return err
 }
 
@@ -404,11 +404,8 @@ func merged(list, changed []lb.Announcement, withdrawn []netip.Addr) []lb.Announ
 
 func (d *Driver) ping(to liveness.Target) {
 	var err error
-	if d.pinger == nil {
-		d.pinger, err = ping.Open()
-	}
 	if to.MAC == (lb.MAC{}) {
-		d.pinger.Echo(to.Addr, to.Link)
+		err = d.pinger.Echo(to.Addr, to.Link)
 	} else if i := slices.IndexFunc(d.links, func(l lb.Link) bool { return l.Index == to.Link }); i >= 0 {
 		// Without the permission to open a socket, the announcer reports this link.
 		probe := func() { _ = d.pinger.Probe(to.Addr, to.Link, d.links[i].MAC, to.MAC[:]) }
@@ -417,7 +414,8 @@ func (d *Driver) ping(to liveness.Target) {
 			d.unsent = append(d.unsent, liveness.Unsent(to))
 		}
 	}
-	if err != nil {
+	if err != nil && !d.pingErrorLogged {
+		d.pingErrorLogged = true
 		level.Info(d.logger).Log("msg", "cannot ping other nodes", "error", err)
 	}
 }

@@ -15,9 +15,6 @@ const promptReply, slowTime = time.Millisecond, 2 * time.Second
 
 // receiveReplies collects the replies that have arrived, for the next step.
 func (d *Driver) receiveReplies() {
-	if d.pinger == nil {
-		return
-	}
 	d.pinger.Receive(func(from netip.Addr, link int, mac net.HardwareAddr) {
 		d.replies = append(d.replies, liveness.Target{Link: link, Addr: from, MAC: lb.MACOf(mac)})
 	})

@@ -3,10 +3,12 @@
 package ping
 
 import (
+	"errors"
 	"net"
 	"net/netip"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -52,10 +54,7 @@ func connect(t *testing.T, name string, addresses ...string) (*net.Interface, ns
 
 func open(t *testing.T) *Pinger {
 	t.Helper()
-	p, err := Open()
-	if err != nil {
-		t.Fatal(err)
-	}
+	p := &Pinger{}
 	t.Cleanup(p.Close)
 	return p
 }
@@ -85,6 +84,13 @@ func await(t *testing.T, p *Pinger, want reply, send func()) {
 	t.Fatalf("timeout: no reply %v", want)
 }
 
+func echo(t *testing.T, p *Pinger, to netip.Addr, link int) {
+	t.Helper()
+	if err := p.Echo(to, link); err != nil {
+		t.Fatal(err)
+	}
+}
+
 func probe(t *testing.T, p *Pinger, to netip.Addr, link *net.Interface, mac string) {
 	t.Helper()
 	receiver, err := net.ParseMAC(mac)
@@ -100,7 +106,31 @@ func TestAKernelAnswersEchoRequests(t *testing.T) {
 	connect(t, "lan0", "192.0.2.1/24", "2001:db8::1/64 nodad")
 	for _, to := range []netip.Addr{neighbor4, neighbor6} {
 		p := open(t)
-		await(t, p, reply{from: to}, func() { p.Echo(to, 0) })
+		await(t, p, reply{from: to}, func() { echo(t, p, to, 0) })
+	}
+}
+
+func TestPingsWorkAfterASocketCouldNotBeOpened(t *testing.T) {
+	connect(t, "lan0", "192.0.2.1/24", "2001:db8::1/64 nodad")
+	var usual syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &usual); err != nil {
+		t.Fatal(err)
+	}
+	limitFiles := func(count uint64) {
+		limit := syscall.Rlimit{Cur: count, Max: usual.Max}
+		if err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, to := range []netip.Addr{neighbor4, neighbor6} {
+		limitFiles(0)
+		p := open(t)
+		err := p.Echo(to, 0)
+		limitFiles(usual.Cur)
+		if !errors.Is(err, syscall.EMFILE) {
+			t.Fatalf("ping of %s without a free descriptor: error %v, want EMFILE", to, err)
+		}
+		await(t, p, reply{from: to}, func() { echo(t, p, to, 0) })
 	}
 }
 
@@ -110,18 +140,25 @@ func TestALinkLocalReplyNamesItsLink(t *testing.T) {
 	to := netip.MustParseAddr("fe80::2") // both neighbors have it
 	for _, link := range []*net.Interface{first, second} {
 		p := open(t)
-		await(t, p, reply{from: to, link: link.Index}, func() { p.Echo(to, link.Index) })
+		await(t, p, reply{from: to, link: link.Index}, func() { echo(t, p, to, link.Index) })
 	}
 }
 
 func TestRepliesForAnotherProcessAreIgnored(t *testing.T) {
 	connect(t, "lan0", "192.0.2.1/24", "2001:db8::1/64 nodad")
-	p, other := open(t), open(t)
-	for slices.Equal(p.echo[0].request, other.echo[0].request) { // the identifiers are random
-		other = open(t)
+	withSockets := func() *Pinger {
+		p := open(t)
+		echo(t, p, netip.MustParseAddr("192.0.2.99"), 0) // nobody has these addresses
+		echo(t, p, netip.MustParseAddr("2001:db8::99"), 0)
+		return p
 	}
-	await(t, other, reply{from: neighbor4}, func() { other.Echo(neighbor4, 0) })
-	await(t, other, reply{from: neighbor6}, func() { other.Echo(neighbor6, 0) })
+	p, other := withSockets(), withSockets()
+	sameID := func(i int) bool { return slices.Equal(p.echo[i].request, other.echo[i].request) }
+	for sameID(0) || sameID(1) { // the identifiers are random
+		other = withSockets()
+	}
+	await(t, other, reply{from: neighbor4}, func() { echo(t, other, neighbor4, 0) })
+	await(t, other, reply{from: neighbor6}, func() { echo(t, other, neighbor6, 0) })
 	if got := received(p); len(got) > 0 {
 		t.Errorf("got %v without a ping", got)
 	}
@@ -132,7 +169,7 @@ func TestARequestIsNoReply(t *testing.T) {
 	nstest.IP(t, "link set lo up")
 	for _, to := range []netip.Addr{netip.MustParseAddr("127.0.0.1"), netip.IPv6Loopback()} {
 		p := open(t)
-		p.Echo(to, 0)
+		echo(t, p, to, 0)
 		var got []reply
 		deadline := time.Now().Add(time.Minute)
 		for len(got) == 0 && time.Now().Before(deadline) {
@@ -149,9 +186,9 @@ func TestAnAddressWithoutARouteDoesNotStopOtherPings(t *testing.T) {
 	connect(t, "lan0", "192.0.2.1/24")
 	p := open(t)
 	await(t, p, reply{from: neighbor4}, func() {
-		p.Echo(netip.MustParseAddr("198.51.100.1"), 0)
-		p.Echo(neighbor6, 0)
-		p.Echo(neighbor4, 0)
+		echo(t, p, netip.MustParseAddr("198.51.100.1"), 0)
+		echo(t, p, neighbor6, 0)
+		echo(t, p, neighbor4, 0)
 	})
 }
 
@@ -180,5 +217,5 @@ func TestAnARPReplyForTheKernelIsNoReplyToAProbe(t *testing.T) {
 	p := open(t)
 	probe(t, p, netip.MustParseAddr("192.0.2.99"), link, neighborMAC) // opens the ARP socket
 	// The kernel asks for the neighbor's MAC address before it sends the first echo request.
-	await(t, p, reply{from: neighbor4}, func() { p.Echo(neighbor4, 0) })
+	await(t, p, reply{from: neighbor4}, func() { echo(t, p, neighbor4, 0) })
 }

@@ -29,13 +29,17 @@ import (
 // maxReplies limits the replies that one call of Receive reads from a socket.
 const maxReplies = 1024
 
-// Pinger sends pings and receives their replies. It is not safe for concurrent use. Only Await blocks. The methods ignore errors of single
-// packets: a ping that was not sent gets no reply.
+// Pinger sends pings and receives their replies. It is not safe for concurrent use. Only Await
+// blocks. The methods ignore errors of single packets: a ping that was not sent gets no reply.
+//
+// The zero value is ready for use. A ping opens the socket that it needs, so a failure to open one
+// costs only that ping.
 type Pinger struct {
+	// echo has a socket for each IP family that has had a ping.
 	echo []echoSocket
 	// arp is nil until the first ARP probe.
 	arp *arpSocket
-	// used lists the sockets that have sent something.
+	// used lists all sockets.
 	used []unix.PollFd
 }
 
@@ -45,24 +49,6 @@ type echoSocket struct {
 	file    *os.File
 	ipv4    bool
 	request []byte
-	// used means that the socket has sent a request.
-	used bool
-}
-
-// Open opens a socket for each IP family. If it returns an error, the Pinger still works for the other family.
-func Open() (*Pinger, error) {
-	p := &Pinger{}
-	id := rand.IntN(1 << 16) // other processes on the node, such as ping, have other ids
-	var errs []error
-	for _, family := range echoFamilies {
-		s, err := openEcho(family, id)
-		if err != nil {
-			errs = append(errs, fmt.Errorf("open ICMP socket: %w", err))
-			continue
-		}
-		p.echo = append(p.echo, s)
-	}
-	return p, errors.Join(errs...)
 }
 
 // echoFamily holds what differs between ICMP and ICMPv6.
@@ -74,13 +60,14 @@ type echoFamily struct {
 	findMessage bpf.Instruction
 }
 
-var echoFamilies = []echoFamily{
-	{unix.AF_INET, unix.IPPROTO_ICMP, ipv4.ICMPTypeEcho, uint32(ipv4.ICMPTypeEchoReply), bpf.LoadMemShift{}},
-	{unix.AF_INET6, unix.IPPROTO_ICMPV6, ipv6.ICMPTypeEchoRequest, uint32(ipv6.ICMPTypeEchoReply), bpf.LoadConstant{Dst: bpf.RegX}},
-}
+var (
+	echo4 = echoFamily{unix.AF_INET, unix.IPPROTO_ICMP, ipv4.ICMPTypeEcho, uint32(ipv4.ICMPTypeEchoReply), bpf.LoadMemShift{}}
+	echo6 = echoFamily{unix.AF_INET6, unix.IPPROTO_ICMPV6, ipv6.ICMPTypeEchoRequest, uint32(ipv6.ICMPTypeEchoReply), bpf.LoadConstant{Dst: bpf.RegX}}
+)
 
-// openEcho opens a socket that receives only echo replies with the given identifier.
-func openEcho(f echoFamily, id int) (echoSocket, error) {
+// openEcho opens a socket that receives only the replies to its own requests.
+func openEcho(f echoFamily) (echoSocket, error) {
+	id := rand.IntN(1 << 16) // other processes on the node, such as ping, have other ids
 	message := icmp.Message{Type: f.request, Body: &icmp.Echo{ID: id}}
 	request, err := message.Marshal(nil)
 	if err != nil {
@@ -119,20 +106,37 @@ func (p *Pinger) Close() {
 	}
 }
 
-// Echo sends an echo request. The link is the index of a link for a link-local address, and otherwise 0.
-func (p *Pinger) Echo(to netip.Addr, link int) {
+// Echo sends an echo request. The link is the index of a link for a link-local address, and
+// otherwise 0. It returns an error only if it cannot open its socket.
+func (p *Pinger) Echo(to netip.Addr, link int) error {
+	s, err := p.socketFor(to)
+	if err != nil {
+		return fmt.Errorf("open ICMP socket: %w", err)
+	}
 	if link != 0 {
 		to = to.WithZone(strconv.Itoa(link))
 	}
-	for i := range p.echo {
-		if s := &p.echo[i]; s.ipv4 == to.Is4() {
-			if !s.used {
-				s.used = true
-				p.use(s.file)
-			}
-			_ = s.Send(s.request, netip.AddrPortFrom(to, 0))
+	_ = s.Send(s.request, netip.AddrPortFrom(to, 0))
+	return nil
+}
+
+// socketFor returns the socket for the family of an address, and opens it if necessary.
+func (p *Pinger) socketFor(to netip.Addr) (echoSocket, error) {
+	for _, s := range p.echo {
+		if s.ipv4 == to.Is4() {
+			return s, nil
 		}
 	}
+	family := echo6
+	if to.Is4() {
+		family = echo4
+	}
+	s, err := openEcho(family)
+	if err == nil {
+		p.echo = append(p.echo, s)
+		p.use(s.file)
+	}
+	return s, err
 }
 
 func (p *Pinger) use(socket *os.File) {
@@ -150,9 +154,6 @@ func (p *Pinger) Await(limit time.Duration) {
 func (p *Pinger) Receive(reply func(from netip.Addr, link int, mac net.HardwareAddr)) {
 	var packet [128]byte
 	for _, s := range p.echo {
-		if !s.used {
-			continue
-		}
 		for range maxReplies {
 			_, from, err := s.Receive(packet[:])
 			if err != nil {

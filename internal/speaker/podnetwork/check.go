@@ -30,13 +30,14 @@ func New(l log.Logger, node lb.NodeName, nodes func(context.Context) []Node, rep
 
 // Start checks until ctx ends.
 func (c *Check) Start(ctx context.Context) error {
-	pinger, err := ping.Open()
-	if err != nil { // the other IP family may work
-		level.Debug(c.logger).Log("msg", "cannot ping through the pod network", "error", err)
-	}
+	var pinger ping.Pinger
 	defer pinger.Close()
 	nodes := func() []Node { return c.nodes(ctx) }
-	echo := func(to netip.Addr) { pinger.Echo(to, 0) }
+	echo := func(to netip.Addr) {
+		if err := pinger.Echo(to, 0); err != nil {
+			level.Debug(c.logger).Log("msg", "cannot ping through the pod network", "error", err)
+		}
+	}
 	var knocks knocker
 	defer knocks.running.Wait()
 	knock := func(to netip.Addr) { knocks.knock(ctx, to) }
