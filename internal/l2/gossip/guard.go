@@ -20,8 +20,13 @@ const (
 	refusedPause = 5 * time.Second
 )
 
-// guard keeps a connection to another member. When the speaker of that member crashes, the kernel of its node closes the connection
-// immediately. Gossip would need several probes to notice the crash.
+// guard keeps a connection to another member. When the speaker of that member crashes, the kernel
+// of its node closes the connection immediately.
+//
+// Probes cannot tell a crash from a pause, so they have to wait for the pause tolerance, and nobody
+// answers ARP or NDP meanwhile. Without guards, a new client waits about 2.5 s for the address of
+// the API server after its owner was killed. With them, it waits some milliseconds. The prices of
+// the simulator do not show that. At rest, a guard causes no wake-up.
 type guard struct {
 	*Members
 	// place is the position of the guarded member in the ring (sorted by name), counted from this member. 0 is the next member.
