@@ -67,9 +67,8 @@ func memberOf(p liveness.Peer) gossip.Member {
 }
 
 func (g gossipHandler) carryOut(a *ownership.Actions) {
-	lightly := a.Resting && len(a.Probes) == 1 // a missing answer soon ends the rest
 	for _, p := range a.Probes {
-		g.probe(p, lightly)
+		g.inBackground(func() { g.probe(p) })
 	}
 	if a.Publish != nil {
 		g.publish(*a.Publish)
@@ -89,18 +88,11 @@ func (g gossipHandler) carryOut(a *ownership.Actions) {
 	}
 }
 
-func (g gossipHandler) probe(p liveness.Peer, lightly bool) {
-	pong := func() { g.offer(liveness.Pong(p.Name), false) }
-	if lightly {
-		g.Members.ProbeLightly(memberOf(p), pong)
-		return
+func (g gossipHandler) probe(p liveness.Peer) {
+	answered := g.Members.Probe(memberOf(p))
+	if answered {
+		g.offer(liveness.Pong(p.Name), false)
 	}
-	g.inBackground(func() {
-		answered := g.Members.Probe(memberOf(p))
-		if answered {
-			pong()
-		}
-	})
 }
 
 func (g gossipHandler) sendState(s ownership.Send) {

@@ -17,6 +17,6 @@
 //   - How do members find each other? search.go contacts the addresses that the caller discovers. Without a cluster, a [Beacon] finds
 //     them by broadcast.
 //   - Why can a speaker not join? probes.go requires that both TCP and UDP work, and paths.go records what failed.
-//   - How do members talk to each other? messages.go, and lightprobe.go.
+//   - How do members talk to each other? messages.go.
 //   - How is the traffic encrypted? keys.go chooses the key for each receiver. transport.go handles packets, and stream.go connections.
 package gossip

@@ -34,8 +34,6 @@ type transport struct {
 	logger log.Logger
 	config *memberlist.Config
 	paths  *paths
-	// lightProbe is nil unless one waits for its answer.
-	lightProbe atomic.Pointer[lightProbe]
 
 	udp       *net.UDPConn
 	datagrams datagram.Socket // wraps udp
@@ -116,10 +114,6 @@ func (t *transport) readPackets() {
 		message, err := t.openPacket(from, buffer[:n])
 		if err != nil {
 			level.Debug(t.logger).Log("msg", "gossip packet refused", "from", from, "error", err)
-			continue
-		}
-		taken := t.takeLightAnswer(message)
-		if taken {
 			continue
 		}
 		select {
