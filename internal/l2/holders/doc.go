@@ -8,6 +8,8 @@
 // # The rules
 //
 //  1. Owner. The elected node answers broadcast requests, and so becomes a holder. The others count it as one before it says so.
+//     So a new address costs no message. If two nodes elect themselves, each sees the gratuitous
+//     frames of the other, and speaks up.
 //  2. Holder. Every holder answers unicast requests, so its clients stay. While there is another holder, the owner sends no gratuitous frame.
 //  3. Burst. The owner moves all clients with gratuitous frames if a holder cannot serve them, or when the drain time is over. The burst ends the
 //     other holds once the link has worked throughout its first frames.

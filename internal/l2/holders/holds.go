@@ -21,6 +21,9 @@ type address struct {
 	moved Time
 	// saidIn is the first statement that has the present word of this speaker.
 	saidIn uint32
+	// implied means that this node is the first owner, and nobody has disputed that. The others
+	// know that from their own elections, so it needs no message (rule 1).
+	implied bool
 	// terms is for Word.Terms.
 	terms uint32
 	// claimed is the node of a gratuitous frame that has just arrived. yieldTo has the address although this node is elected.
@@ -144,6 +147,13 @@ func (a *address) hear(now Time, from lb.NodeName, word Word) (isNew bool) {
 func (a *address) isSettled() bool {
 	othersMatter := slices.ContainsFunc(a.entries, func(e entry) bool { return e.hold != None && (e.node != a.owner || e.hold != Certain) })
 	return !othersMatter && a.due == Never && a.yieldTo == "" && !a.burst.unfinished && a.front == a.owner
+}
+
+// isOwnedAlone reports whether this node announces its own MAC address with gratuitous frames,
+// and no other node holds the address or says anything about it.
+func (a *address) isOwnedAlone() bool {
+	announces := a.answer.Address.IsValid() && a.answer.Role == lb.Owner && a.answer.Absent == ""
+	return announces && len(a.entries) == 1
 }
 
 // settling is one application of the rules to an address.

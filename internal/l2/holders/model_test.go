@@ -92,12 +92,26 @@ type bounds struct {
 	bug func(*Statement)
 }
 
+// newWorld returns a cluster whose speakers know each other, and whose address is new.
 func newWorld(b *bounds) *world {
 	w := &world{bounds: b}
 	for i := range b.size {
 		w.nodes[i] = machine{table: New(names[i], 150*time.Millisecond), now: time.Hour}
 		w.nodes[i].table.Start(time.Hour)
+		for j := range b.size {
+			if j != i {
+				w.nodes[i].table.Hear(time.Hour, names[j], &Statement{})
+			}
+		}
 		w.settle(i)
+	}
+	return w
+}
+
+// afterExchange lets the speakers exchange statements, as a change of another address would.
+func (w *world) afterExchange() *world {
+	for i := range w.size {
+		w.exchange(i)
 	}
 	for steps := w.reactions(); len(steps) > 0; steps = w.reactions() {
 		steps[0].do(w)

@@ -248,6 +248,7 @@ func (k *key) table(t *Table, now Time) {
 		k.flags(a.burst.heard, now == a.burst.began)
 	}
 	*k = append(*k, byte(a.answer.Role))
+	k.flags(a.implied)
 }
 
 func (n machine) hasLastTerm(w Word) bool {
@@ -349,6 +350,9 @@ func (s *search) visit(w *world) string {
 func (b bounds) run(t *testing.T) (states int, violation string) {
 	s := &search{t: t, seed: maphash.MakeSeed(), onPath: map[uint64]bool{}}
 	violation = s.visit(newWorld(&b))
+	if violation == "" {
+		violation = s.visit(newWorld(&b).afterExchange())
+	}
 	if violation != "" && violation != tooManyStates {
 		violation = fmt.Sprintf("%s, after:\n%q", violation, s.path)
 	}
@@ -367,15 +371,15 @@ func (b bounds) name() string {
 // Each limit is about 1.5 times the number of states that the search needs.
 func chosenBounds() []bounds {
 	all := []bounds{
-		{size: 2, events: 1, inFlight: 3, maxStates: 7_500},
-		{size: 2, events: 3, inFlight: 1, calmly: true, maxStates: 75_000},
+		{size: 2, events: 1, inFlight: 3, maxStates: 9_500},
+		{size: 2, events: 3, inFlight: 1, calmly: true, maxStates: 85_000},
 	}
 	if testing.Short() { // the longer search with three nodes includes these states
-		return append(all, bounds{size: 3, events: 1, inFlight: 1, calmly: true, maxStates: 55_000})
+		return append(all, bounds{size: 3, events: 1, inFlight: 1, calmly: true, maxStates: 80_000})
 	}
 	all = append(all,
-		bounds{size: 2, events: 2, inFlight: 1, maxStates: 450_000},
-		bounds{size: 3, events: 1, inFlight: 1, maxStates: 600_000},
+		bounds{size: 2, events: 2, inFlight: 1, maxStates: 540_000},
+		bounds{size: 3, events: 1, inFlight: 1, maxStates: 750_000},
 	)
 	if !*wide {
 		return all

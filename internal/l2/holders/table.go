@@ -151,9 +151,16 @@ func (t *Table) Settle(now Time, addr netip.Addr, s *Situation) Result {
 	a.queued = false
 	a.due = Never
 	before := a.answer
+	wasImplied := a.implied
+	isNew := len(a.entries) == 0
+	undisputed := (isNew || wasImplied) && a.claimed == ""
 	step := settling{table: t, address: a, Situation: s, now: now}
 	word := step.settle()
-	t.say(now, a, word)
+	changed := t.say(a, word)
+	a.implied = undisputed && a.isOwnedAlone()
+	if (changed || wasImplied) && !a.implied {
+		t.tellSoon(now)
+	}
 
 	a.unsettled = !a.isSettled()
 	if a.unsettled && !a.listed {
@@ -176,9 +183,9 @@ func startsBurst(before, now lb.Announcement) bool {
 	return !wasOwner || before.Absent != now.Absent || before.Bursts != now.Bursts
 }
 
-func (t *Table) say(now Time, a *address, word Word) {
+func (t *Table) say(a *address, word Word) (changed bool) {
 	if word.equal(t.said[a.addr]) {
-		return
+		return false
 	}
 	t.said[a.addr] = word
 	if word.isZero() {
@@ -186,6 +193,10 @@ func (t *Table) say(now Time, a *address, word Word) {
 	}
 	t.seq++
 	a.saidIn = t.seq
+	return true
+}
+
+func (t *Table) tellSoon(now Time) {
 	if t.tellAt == Never {
 		t.tellAt = now + tellDelay + time.Duration(len(t.said))*tellDelayPerAddress
 	}
