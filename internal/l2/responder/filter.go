@@ -23,28 +23,33 @@ func key(addr netip.Addr) uint32 {
 }
 
 // spansOf returns at most maxSpans spans that cover the keys. It sorts the keys in place. If necessary, the spans also cover other keys, so
-// the filter may pass requests for addresses that this node does not announce.
+// the filter may pass requests for addresses that this node does not announce. They then
+// consist of aligned blocks, so that most new addresses need no new filter, which the kernel would
+// have to compile.
 func spansOf(keys []uint32) []span {
 	slices.Sort(keys)
-	for gap := uint32(1); ; gap *= 2 {
-		if spans := join(keys, gap); len(spans) <= maxSpans {
+	for hostBits := 0; ; hostBits += 6 {
+		if spans := join(keys, 1<<hostBits-1); len(spans) <= maxSpans {
 			return spans
 		}
 	}
 }
 
-// join merges sorted keys into spans. Keys that differ by at most "gap" share a span. The function stops when there are more than maxSpans spans.
-func join(keys []uint32, gap uint32) []span {
+// join merges sorted keys into spans. Each key stands for the block that differs from it only in
+// the bits of hostMask. The function stops when there are more than maxSpans spans.
+func join(keys []uint32, hostMask uint32) []span {
 	var spans []span
 	for _, key := range keys {
 		n := len(spans)
+		block := span{key &^ hostMask, key | hostMask}
 		switch {
-		case n > 0 && key-spans[n-1].last <= gap:
-			spans[n-1].last = key
+		case n > 0 && key <= spans[n-1].last:
+		case n > 0 && block.first == spans[n-1].last+1:
+			spans[n-1].last = block.last
 		case n > maxSpans:
 			return spans
 		default:
-			spans = append(spans, span{key, key})
+			spans = append(spans, block)
 		}
 	}
 	return spans

@@ -66,6 +66,23 @@ func TestSpansAreLimitedAndCoverAllAddresses(t *testing.T) {
 	}
 }
 
+// The node owns every third address of a pool.
+func TestMostOfManyNewAddressesNeedNoNewFilter(t *testing.T) {
+	var keys []uint32
+	var last []span
+	filters := 0
+	for i := range uint32(2000) {
+		keys = append(keys, 3*i)
+		if spans := spansOf(keys); !slices.Equal(spans, last) {
+			last = spans
+			filters++
+		}
+	}
+	if filters > 200 {
+		t.Errorf("2,000 addresses need %d filters, want at most 200", filters)
+	}
+}
+
 func passes(spans []span, a netip.Addr) bool {
 	return slices.ContainsFunc(spans, func(s span) bool { return s.first <= key(a) && key(a) <= s.last })
 }

@@ -64,6 +64,8 @@ type post struct {
 	linkLocal netip.Addr
 	// listening is the value for which the filter and the groups are set.
 	listening *lb.Listening
+	// targets are those that the filter passes.
+	targets []span
 	// deaf means that the filter is out of date.
 	deaf   bool
 	groups groups
@@ -194,7 +196,7 @@ func (p *post) listen(l *lb.Listening) error {
 			needed[solicitedNode(a)] = true
 		}
 	}
-	err := p.conn.SetFilter(spansOf(keys))
+	err := p.setFilter(spansOf(keys))
 	if err == nil {
 		err = p.groups.sync(p.conn, needed)
 	}
@@ -202,6 +204,17 @@ func (p *post) listen(l *lb.Listening) error {
 		p.listening = l
 	}
 	return err
+}
+
+func (p *post) setFilter(targets []span) error {
+	if p.listening != nil && slices.Equal(targets, p.targets) {
+		return nil
+	}
+	if err := p.conn.SetFilter(targets); err != nil {
+		return err
+	}
+	p.targets = targets
+	return nil
 }
 
 // classOf maps each pace to the class of its queries.

@@ -128,14 +128,21 @@ const groupRetry = 5 * time.Second
 func (r *responder) maintain() {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
+	var last *desired
+	joined := false
 	for {
 		now := time.Now()
-		want := r.announcer.desired.Load()
-		r.setFilter(want.table)
-		r.schedule.add(want.table.notIn(r.table, r.draws), now)
-		r.table = want.table
+		if want := r.announcer.desired.Load(); want != last { // this looks at all addresses
+			last = want
+			joined = false
+			r.setFilter(want.table)
+			r.schedule.add(want.table.notIn(r.table, r.draws), now)
+			r.table = want.table
+		}
 		r.sendBurst(r.schedule.due(now))
-		joined := r.syncGroups()
+		if !joined {
+			joined = r.syncGroups()
+		}
 		if delays := r.refreshes.Swap(nil); delays != nil {
 			r.schedule.addPasses(*delays, now)
 		}
