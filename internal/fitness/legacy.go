@@ -12,13 +12,8 @@ func (n Node) AsReleased() Node {
 	return out
 }
 
-// WithoutFamilies returns the signs that a speaker of 68cd8a84 goes by. All speakers must elect the same owner, so they all use these while such a
-// speaker runs.
-func (s Signs) WithoutFamilies() Signs {
-	return Signs{Proxy: s.Proxy, API: s.API, PodNetwork: Both(s.AnyPodNetwork())}
-}
-
-// WithoutRoutes is like WithoutFamilies, for a speaker of 6f22d6bf.
+// WithoutRoutes returns the signs that a speaker of 6f22d6bf goes by. All speakers must elect the
+// same owner, so they all use these while such a speaker runs.
 func (s Signs) WithoutRoutes() Signs {
 	s.PodNetwork.IPv4 = s.PodNetwork.IPv4.WithoutRoutes()
 	s.PodNetwork.IPv6 = s.PodNetwork.IPv6.WithoutRoutes()

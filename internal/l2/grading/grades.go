@@ -21,7 +21,7 @@ type Grades struct {
 	// Nodes has this node, and the other nodes that forward packets. Without gossip, it has all Nodes, but only the signs of this one.
 	// It is replaced as a whole, so readers may keep it.
 	Nodes fitness.Nodes
-	// Gossips means that the signs of the other nodes are known. Older means that some speaker is an older one.
+	// Gossips means that the signs of the other nodes are known. Older means that some speaker is of MetalLB.
 	Gossips, Older bool
 	// WithoutAPI lists the other nodes whose speakers say that they have lost the API server, sorted.
 	WithoutAPI []lb.NodeName
@@ -116,8 +116,7 @@ func (g *Grader) observeAll(v *liveness.View) {
 			g.spare[name] = g.observe(name, fitness.Signs{})
 		}
 	}
-	withoutFamilies := anyRanksWithout(v.Peers, hasFamilies)
-	withoutRoutes := anyRanksWithout(v.Peers, hasRoutes)
+	withoutRoutes := slices.ContainsFunc(v.Peers, ranksWithoutRoutes)
 	for n := range v.All {
 		frozen := n != v.Self && g.updateFreeze(n)
 		if n != v.Self && v.Started {
@@ -130,20 +129,16 @@ func (g *Grader) observeAll(v *liveness.View) {
 		if withoutRoutes {
 			signs = signs.WithoutRoutes()
 		}
-		if withoutFamilies {
-			signs = signs.WithoutFamilies()
-		}
 		known := g.observe(n.Name, signs)
 		known.Frozen = frozen
 		g.spare[n.Name] = known
 	}
 }
 
-// anyRanksWithout reports whether a speaker is too old for some signs. All speakers have to elect as it does.
-func anyRanksWithout(peers []*liveness.Node, hasSigns func(text string) bool) bool {
-	return slices.ContainsFunc(peers, func(n *liveness.Node) bool {
-		return n.Alive && n.Forwards && !n.FormerSigns && !hasSigns(n.Signs)
-	})
+// ranksWithoutRoutes reports whether a speaker ignores the routes to pods, as that of 6f22d6bf
+// does. All speakers have to elect as it does.
+func ranksWithoutRoutes(n *liveness.Node) bool {
+	return n.Alive && n.Forwards && !n.FormerSigns && !hasRoutes(n.Signs)
 }
 
 func (g *Grader) recordOf(name lb.NodeName) *fitness.Record {

@@ -8,7 +8,7 @@ import (
 	"github.com/herald-lb/herald/internal/l2/liveness"
 )
 
-// Signs travel as a text with one letter for each check, because gossip metadata has little room. Older speakers have none.
+// Signs travel as a text with one letter for each check, because gossip metadata has little room.
 
 // evidenceLetters has the letter for each element of allEvidence.
 const evidenceLetters = "-w?frs+u"
@@ -18,8 +18,8 @@ var allEvidence = [...]fitness.Evidence{
 	fitness.Routed, fitness.Unrouted,
 }
 
-// The positions of the letters. Speakers of 68cd8a84 send and read only the first three, and
-// those of 6f22d6bf the first six. Only the later ones can be Routed or Unrouted.
+// The positions of the letters. Speakers of 6f22d6bf send and read only the first six. Only the
+// later ones can be Routed or Unrouted. Nobody reads the third, but it has to keep its place.
 const (
 	proxyLetter = iota
 	apiLetter
@@ -53,10 +53,10 @@ func TextOf(s fitness.Signs) string {
 
 // SignsOf reads a text. It ignores letters and checks that this release does not know.
 func SignsOf(text string) fitness.Signs {
-	s := fitness.Signs{Proxy: evidenceAt(text, proxyLetter), API: evidenceAt(text, apiLetter), PodNetwork: fitness.Both(evidenceAt(text, anyPodNetworkLetter))}
-	if hasFamilies(text) {
-		s.PodNetwork.IPv4 = evidenceAt(text, ipv4PodsLetter)
-		s.PodNetwork.IPv6 = evidenceAt(text, ipv6PodsLetter)
+	s := fitness.Signs{Proxy: evidenceAt(text, proxyLetter), API: evidenceAt(text, apiLetter)}
+	s.PodNetwork.IPv4 = evidenceAt(text, ipv4PodsLetter)
+	s.PodNetwork.IPv6 = evidenceAt(text, ipv6PodsLetter)
+	if len(text) > stalledLetter {
 		s.ProxyStalled = allStalled[max(0, strings.IndexByte(stalledLetters, text[stalledLetter]))]
 	}
 	if hasRoutes(text) {
@@ -66,8 +66,7 @@ func SignsOf(text string) fitness.Signs {
 	return s
 }
 
-func hasFamilies(text string) bool { return len(text) > stalledLetter }
-func hasRoutes(text string) bool   { return len(text) > ipv6RoutesLetter }
+func hasRoutes(text string) bool { return len(text) > ipv6RoutesLetter }
 
 func evidenceAt(text string, position int) fitness.Evidence {
 	if position >= len(text) {

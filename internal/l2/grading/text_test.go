@@ -14,18 +14,18 @@ func TestSignsInGossip(t *testing.T) {
 	}
 	for _, stalled := range allStalled {
 		s := fitness.Signs{ProxyStalled: stalled, PodNetwork: fitness.ByFamily[fitness.Evidence]{IPv4: fitness.Works, IPv6: fitness.Failed}}
-		if text := TextOf(s); SignsOf(text) != s || text[:3] != "--f" {
+		if text := TextOf(s); SignsOf(text) != s {
 			t.Errorf("%v travels as %q, and arrives as %v", s, text, SignsOf(text))
 		}
 	}
-	for text, want := range map[string]fitness.Signs{"wwf": {Proxy: fitness.Works, API: fitness.Works, PodNetwork: fitness.Both(fitness.Failed)}, "f": {Proxy: fitness.Failed}, "xw\xffff": {API: fitness.Works}} {
+	for text, want := range map[string]fitness.Signs{"wwfff-": {Proxy: fitness.Works, API: fitness.Works, PodNetwork: fitness.Both(fitness.Failed)}, "f": {Proxy: fitness.Failed}, "xw\xff\xff": {API: fitness.Works}} {
 		if got := SignsOf(text); got != want {
 			t.Errorf("%q: %v, want %v", text, got, want)
 		}
 	}
 }
 
-func TestOlderSpeakersGetTheLettersThatTheyKnow(t *testing.T) {
+func TestThePreviousReleaseGetsTheLettersThatItKnows(t *testing.T) {
 	s := fitness.Signs{PodNetwork: fitness.ByFamily[fitness.Evidence]{IPv4: fitness.Unrouted, IPv6: fitness.Routed}}
 	if got := TextOf(s)[:ipv4RoutesLetter]; got != "--ss--" {
 		t.Errorf("the text begins with %q", got)

@@ -235,7 +235,7 @@ func (s *settling) presumeHolder(owner lb.NodeName) {
 	}
 }
 
-// endUntoldDrain ends the other holds after the drain time if the owner says nothing, as an older speaker does.
+// endUntoldDrain ends the other holds after the drain time if the owner says nothing, as a speaker of MetalLB does.
 func (s *settling) endUntoldDrain(owner lb.NodeName) {
 	othersHold := slices.ContainsFunc(s.entries, func(e entry) bool { return e.hold != None && e.node != s.front })
 	if s.front == "" || s.of(owner).word.Gives != "" || !othersHold {

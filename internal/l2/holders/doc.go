@@ -25,7 +25,7 @@
 // A drain does not end when the requests of clients stop: Linux does not ask for the MAC address again while a TCP connection works.
 // If the address moves on during a drain, all holders keep their clients, and the drain time starts again.
 //
-// An older speaker, or one of 68cd8a84, says no words. Its node counts as a holder by rules 1 and 7, and its drains end after the drain time.
+// A speaker of MetalLB says no words. Its node counts as a holder by rules 1 and 7, and its drains end after the drain time.
 //
 // search_test.go checks these rules in all states that two or three nodes can reach with a few moves and faults. Package simulator checks them
 // with real times and real detection.

@@ -11,8 +11,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Speakers send these types as JSON. An older speaker is one of MetalLB, or one of Herald that publishes no signs. It takes part in no exchange
-// of States.
+// Speakers send these types as JSON. An older speaker is one that publishes no signs, like that of
+// MetalLB. It takes part in no exchange of States.
 
 // Report is the gossip metadata of a speaker. It lists the networks that a node serves, not the networks that it lacks. The list
 // therefore does not depend on the pools, and is already correct when a user adds a pool.

@@ -299,17 +299,11 @@ func TestANewSpeakerNeedsEvidenceForABetterGrade(t *testing.T) {
 	}
 }
 
-func TestFamiliesCountUnlessASpeakerKnowsNone(t *testing.T) {
+func TestAFaultOfTheOtherFamilyMovesNoClients(t *testing.T) {
 	noIPv6 := allWork
 	noIPv6.PodNetwork.IPv6 = fitness.Failed
 	f := healthy(podsOn(false, "a", "c"))
 	f.step(saying("b", noIPv6))
 	f.pass(time.Second)
 	f.expectBurst(t, "only IPv6 fails", "")
-
-	older := saying("c", allWork)
-	older.Report.Signs = "www"
-	f.step(older)
-	f.pass(time.Second)
-	f.expectBurst(t, "beside a speaker that elects without families", lb.PodNetworkFailed)
 }

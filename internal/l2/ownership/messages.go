@@ -20,7 +20,7 @@ type Message struct {
 // State is everything that a speaker has to tell another speaker.
 type State struct {
 	liveness.State
-	// Says is nil while the sender starts. Speakers of 68cd8a84 have none, either.
+	// Says is nil while the sender starts.
 	Says *holders.Statement `json:"says,omitempty"`
 	// FormerSigns tells a new speaker the last signs of its predecessor, if they were bad.
 	FormerSigns string  `json:"formerSigns,omitempty"`

@@ -9,7 +9,7 @@ import (
 	"github.com/herald-lb/herald/internal/l2/liveness"
 )
 
-// These are the formats of commit 197dc21.
+// These are the formats of commit 6f22d6bf.
 func TestOldSpeakersAndNewOnesReadEachOther(t *testing.T) {
 	for _, text := range []string{
 		`{"leaving":"b","returns":true}`, `{"crashed":"b","silent":400000000}`, `{"check":"10.0.0.2","from":"c"}`, `{"works":"10.0.0.2"}`,
@@ -31,15 +31,6 @@ func TestAllSpeakersWithoutSignsAreAlike(t *testing.T) {
 		if again, _ := json.Marshal(liveness.ParseReport([]byte(text))); string(again) != "{}" {
 			t.Errorf("%s becomes %s, want an empty report", text, again)
 		}
-	}
-}
-
-// This is a State of commit 68cd8a84.
-func TestTheStateOfThePreviousReleaseCountsWithoutItsHolders(t *testing.T) {
-	m, err := ParseMessage([]byte(`{"state":{"from":"b","ask":1,"report":{"signs":"www","run":5,"seq":2},"tolerance":1000000000,"gone":["c"],` +
-		`"holds":[{"holders":["b"],"age":7,"addresses":["10.0.0.100"]}],"advice":{"seq":1,"alone":["10.0.0.100"],"digest":7}}}`))
-	if err != nil || m.State.Tolerance != time.Second || m.State.Advice.Digest != 7 || m.State.Says != nil {
-		t.Errorf("state %+v, error %v", m.State, err)
 	}
 }
 
