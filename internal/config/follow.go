@@ -161,7 +161,9 @@ func (o Objects) nextNetwork(f lb.Followed) (_ netip.Prefix, explanation string)
 		return 2*onSameLink[n] > nodes && (!f.Network.IsValid() || privacy(n) <= privacy(f.Network))
 	})
 	chosen := f.Network
-	if best >= 0 && (!chosen.IsValid() || 2*votes[chosen] < nodes) {
+	unknown := o.votersWithoutReport() // their nodes may still prefer the network
+	isAbandoned := 2*(votes[chosen]+unknown) < nodes
+	if best >= 0 && (!chosen.IsValid() || isAbandoned) {
 		chosen = ranked[best]
 	}
 	var others []string
@@ -183,10 +185,22 @@ func (o Objects) nextNetwork(f lb.Followed) (_ netip.Prefix, explanation string)
 	default:
 		fmt.Fprintf(&text, "%s is preferred on only %d of %d nodes, and stays in use until a successor on the same link is preferred on most nodes", chosen, votes[chosen], nodes)
 	}
+	if unknown > 0 {
+		fmt.Fprintf(&text, "; %d of the speakers have not reported their networks", unknown)
+	}
 	if len(others) > 0 {
 		fmt.Fprintf(&text, "; other matching networks, with their numbers of nodes: %s; to choose one, set within or interface", lb.JoinNames(others))
 	}
 	return chosen, text.String()
+}
+
+func (o Objects) votersWithoutReport() (count int) {
+	for _, node := range o.Voters {
+		if _, reported := o.Hosts[node]; !reported {
+			count++
+		}
+	}
+	return count
 }
 
 // votes counts the nodes that prefer each network that an item could follow, on the links that count. The networks of pods do not count.

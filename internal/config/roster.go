@@ -12,5 +12,5 @@ func (s Surroundings) Roster() lb.Roster {
 	return roster
 }
 
-// KnowsSpeakerSettings reports whether a speaker has reported its settings. Those of MetalLB and of commit 197dc21 do not.
+// KnowsSpeakerSettings reports whether a speaker has reported its settings. Those of MetalLB and of early releases do not.
 func (s Surroundings) KnowsSpeakerSettings() bool { return len(s.Hosts) > 0 }

@@ -22,7 +22,7 @@ func poolWith(t *testing.T, name, spec string) v1beta1.IPAddressPool {
 	return p
 }
 
-// reporting returns the surroundings of nodes with these preferred networks.
+// reporting returns the surroundings of nodes with these preferred networks. "?" is a speaker without a report.
 func reporting(networks ...string) config.Surroundings {
 	s := config.Surroundings{Hosts: map[lb.NodeName]lb.Host{}}
 	for i, text := range networks {
@@ -34,7 +34,9 @@ func reporting(networks ...string) config.Surroundings {
 				host.Networks = append(host.Networks, n.Masked())
 			}
 		}
-		s.Hosts[node] = host
+		if text != "?" {
+			s.Hosts[node] = host
+		}
 		s.Voters = append(s.Voters, node)
 	}
 	return s
@@ -60,6 +62,9 @@ func TestWhichNetworkAPoolFollows(t *testing.T) {
 		{"one node is wrong", "", b, []string{a, b, b}, b, ""},
 		{"one node is wrong during an outage", "", b, []string{a, "", ""}, b, "until a successor"},
 		{"an outage with a private network", "", a, []string{private, private}, a, "preferred on only 0 of 2"},
+		{"no speaker has a report", "", a, []string{"?", "?", "?"}, a, ""},
+		{"a missing report may decide", "", a, []string{"?", both, b}, a, "1 of the speakers have not reported"},
+		{"a missing report cannot decide", "", a, []string{"?", b, b}, b, ""},
 		{"all speakers are gone", "", a, nil, a, ""},
 		{"within is edited, and still fits", "within: '2001::/16',", b, []string{both}, b, ""},
 		{"within is edited", "within: '2001:db8:a::/48',", b, []string{both}, a, ""},

@@ -43,7 +43,8 @@ func TroubleOf(n lb.Node, roster lb.Roster, state NodeState) Trouble {
 	case !state.Ready:
 		return Trouble{Text: "not ready"}
 	case obstacle == lb.NodeLabeledExcludeBalancers:
-		return Trouble{Text: "excluded by the label node.kubernetes.io/exclude-from-external-load-balancers", Slight: state.SettingsUnknown}
+		const text = "excluded by the label node.kubernetes.io/exclude-from-external-load-balancers"
+		return Trouble{Text: text, Slight: state.SettingsUnknown, Unconfirmed: state.SettingsUnknown}
 	case obstacle == lb.NoSpeaker:
 		return Trouble{Text: "no speaker runs there", Slight: true, Unconfirmed: state.SpeakerMayReturn}
 	}

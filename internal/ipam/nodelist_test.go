@@ -23,6 +23,7 @@ func TestAListKeepsWhatItHasWhileInDoubt(t *testing.T) {
 	unwatched := func(mayReturn bool) ipam.Trouble {
 		return ipam.TroubleOf(lb.Node{Name: "n01"}, lb.Roster{Speakers: []lb.NodeName{"n02"}}, ipam.NodeState{Ready: true, SpeakerMayReturn: mayReturn})
 	}
+	labeled := ipam.TroubleOf(lb.Node{Excluded: true}, lb.Roster{}, ipam.NodeState{Ready: true, SettingsUnknown: true})
 	const first, second = "192.0.2.1", "192.0.2.2"
 	for name, tc := range map[string]struct {
 		listed   []string
@@ -34,6 +35,7 @@ func TestAListKeepsWhatItHasWhileInDoubt(t *testing.T) {
 		"a node without a speaker":        {[]string{first, second}, troubles{"n01": unwatched(false)}, "[192.0.2.2] nodeAddresses"},
 		"it is better than a silent one":  {[]string{second}, troubles{"n01": unwatched(false), "n02": silent}, "[192.0.2.1] nodeAddresses"},
 		"its speaker may be restarting":   {[]string{first, second}, troubles{"n01": unwatched(true)}, "[192.0.2.1 192.0.2.2] nodeAddresses"},
+		"speakers may ignore its label":   {[]string{first, second}, troubles{"n01": labeled}, "[192.0.2.1 192.0.2.2] nodeAddresses"},
 		"that is no reason to add a node": {nil, troubles{"n01": unwatched(true)}, "[192.0.2.2] nodeAddresses"},
 	} {
 		c := newController(nodes("nodes", 1, 2))
