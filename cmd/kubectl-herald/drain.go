@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -58,7 +59,11 @@ func drainCommand(a *app) *cobra.Command {
 			}
 			ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
 			defer cancel()
-			if err := drain(ctx, r, node); err != nil {
+			wayBack, err := exclude(ctx, r.WithWatch, node)
+			if err != nil {
+				return err
+			}
+			if err := awaitDrained(ctx, r, node); err != nil {
 				return err
 			}
 			// The node may still serve open connections for addresses that moved away earlier. The events show when the addresses moved.
@@ -69,14 +74,14 @@ func drainCommand(a *app) *cobra.Command {
 			if len(r.Cluster.Listing(node)) > 0 {
 				fmt.Fprintf(a.ErrOut, "\nServices no longer list the addresses of %s. Change DNS records and port forwardings that name them.", node)
 			}
-			fmt.Fprintf(a.ErrOut, "\n%s announces nothing any more. %s\nTo let the node announce again: kubectl herald drain %[1]s --undo\n",
-				node, whenSafe(a.now(), d.DrainTime(node, a.now())))
+			fmt.Fprintf(a.ErrOut, "\n%s announces nothing any more. %s\n%s\n",
+				node, whenSafe(a.now(), d.DrainTime(node, a.now())), wayBack)
 			return nil
 		},
 	}
 	command.Flags().BoolVar(&wait, "wait", false, "move the addresses, and wait until the node announces nothing")
 	command.Flags().BoolVar(&force, "force", false, "with --wait, move the addresses even if no other node can announce some of them")
-	command.Flags().BoolVar(&undo, "undo", false, "let the node announce addresses again")
+	command.Flags().BoolVar(&undo, "undo", false, "remove the exclude label if it has the value true, which --wait sets")
 	command.Flags().DurationVar(&timeout, "timeout", 2*time.Minute, "how long to wait")
 	command.MarkFlagsMutuallyExclusive("wait", "undo")
 	return command
@@ -110,11 +115,40 @@ func predictDrain(c diagnosis.Cluster, node lb.NodeName) (prediction.Prediction,
 	return predicted, nil
 }
 
-// drain sets the exclude label on a node, and waits until the node no longer announces any Service.
-func drain(ctx context.Context, r *clusterreader.Reader, node lb.NodeName) error {
-	if err := setExcluded(ctx, r.WithWatch, node, `"true"`); err != nil {
-		return err
+// exclude sets the exclude label on a node, unless it has one. It returns how to end the exclusion.
+func exclude(ctx context.Context, c client.Client, node lb.NodeName) (wayBack string, err error) {
+	foreign, err := hasForeignLabel(ctx, c, node)
+	if err != nil {
+		return "", err
 	}
+	if foreign {
+		return staysExcluded(node), nil
+	}
+	wayBack = fmt.Sprintf("To let the node announce again: kubectl herald drain %s --undo", node)
+	return wayBack, setExcluded(ctx, c, node, strconv.Quote(drainedValue))
+}
+
+// drainedValue is the value that all versions of the plugin give the exclude label. On
+// control-plane nodes of kubeadm and Talos, the value is empty.
+const drainedValue = "true"
+
+// hasForeignLabel reports whether a node has an exclude label that cannot come from a drain.
+func hasForeignLabel(ctx context.Context, c client.Reader, node lb.NodeName) (bool, error) {
+	var o corev1.Node
+	if err := c.Get(ctx, types.NamespacedName{Name: string(node)}, &o); err != nil {
+		return false, fmt.Errorf("read node %s: %w", node, err)
+	}
+	value, excluded := o.Labels[corev1.LabelNodeExcludeBalancers]
+	return excluded && value != drainedValue, nil
+}
+
+func staysExcluded(node lb.NodeName) string {
+	return fmt.Sprintf("%s keeps its exclude label, which kubectl herald drain has not set.\n"+
+		"To remove it anyway: kubectl label node %[1]s %s-", node, corev1.LabelNodeExcludeBalancers)
+}
+
+// awaitDrained waits until a node no longer announces any Service.
+func awaitDrained(ctx context.Context, r *clusterreader.Reader, node lb.NodeName) error {
 	for {
 		left, err := countAnnounced(ctx, r.WithWatch, r.Cluster.Namespace, node)
 		if err == nil && left == 0 {
@@ -134,6 +168,14 @@ func undrain(ctx context.Context, a *app, node lb.NodeName) error {
 	c, err := a.connect()
 	if err != nil {
 		return err
+	}
+	foreign, err := hasForeignLabel(ctx, c, node)
+	if err != nil {
+		return err
+	}
+	if foreign {
+		fmt.Fprintln(a.Out, staysExcluded(node))
+		return nil
 	}
 	if err := setExcluded(ctx, c, node, "null"); err != nil {
 		return err
