@@ -99,6 +99,19 @@ func TestObjectsBeginWithThePoolAndEndWithReports(t *testing.T) {
 	}
 }
 
+func TestObjectsDoNotRepeatCommonFields(t *testing.T) {
+	t.Chdir("../..")
+	text, err := objects()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, part := range []string{"matchExpressions", "last valid version of this object. "} {
+		if n := strings.Count(text, part); n != 1 {
+			t.Errorf("the page has %q %d times, want once", part, n)
+		}
+	}
+}
+
 func TestLimitsAreWholeNumbers(t *testing.T) {
 	minimum, maximum := 0.0, 4294967295.0
 	for description, want := range map[string]string{

@@ -29,6 +29,9 @@ func objects() (string, error) {
 	var out strings.Builder
 	fmt.Fprintf(&out, "You write these objects: %s.\n\nHerald reports in these: %s.\n\n", linksTo(writtenKinds), linksTo(reportedKinds))
 	out.WriteString("`kubectl explain ipaddresspool.spec` shows the same text for the version that your cluster runs.\n\n")
+	out.WriteString("A label selector has `matchLabels` and `matchExpressions`, [as in a Deployment]" +
+		"(https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#resources-that-support-set-based-requirements).\n\n")
+	described := firstKinds{}
 	for _, crd := range crds {
 		version := crd.Spec.Versions[slices.IndexFunc(crd.Spec.Versions, func(v apiextensionsv1.CustomResourceDefinitionVersion) bool { return v.Storage })]
 		schema := version.Schema.OpenAPIV3Schema
@@ -38,10 +41,28 @@ func objects() (string, error) {
 			if len(rows) == 0 {
 				continue
 			}
+			if part == "status" && slices.Contains(writtenKinds, crd.Spec.Names.Kind) {
+				described.linkRepeated(rows, crd.Spec.Names.Kind)
+			}
 			fmt.Fprintf(&out, "### %s of %s\n\n%s", part, crd.Spec.Names.Kind, append(table{{"field", "type", "meaning"}}, rows...))
 		}
 	}
 	return out.String(), nil
+}
+
+// firstKinds has, for each description, the first kind that has it in its status.
+type firstKinds map[string]string
+
+// linkRepeated replaces the descriptions that an earlier kind has, too, by links.
+func (f firstKinds) linkRepeated(rows table, kind string) {
+	for _, row := range rows {
+		meaning := row[2]
+		if first, found := f[meaning]; found && first != kind {
+			row[2] = fmt.Sprintf("As in [%s](#status-of-%s).", first, strings.ToLower(first))
+		} else {
+			f[meaning] = kind
+		}
+	}
 }
 
 // readCRDs returns all CRDs in the order of the kinds. It fails for a CRD of another kind.
@@ -87,9 +108,16 @@ func fields(prefix string, schema apiextensionsv1.JSONSchemaProps) table {
 		if property.Items != nil && property.Items.Schema != nil {
 			inner, mark = *property.Items.Schema, "[]."
 		}
-		rows = append(rows, fields(prefix+name+mark, inner)...)
+		if !isLabelSelector(inner) {
+			rows = append(rows, fields(prefix+name+mark, inner)...)
+		}
 	}
 	return rows
+}
+
+func isLabelSelector(p apiextensionsv1.JSONSchemaProps) bool {
+	_, found := p.Properties["matchExpressions"]
+	return found
 }
 
 // path formats the path of a field as HTML. Browsers may wrap a long path after a dot.
@@ -103,6 +131,8 @@ func typeOf(p apiextensionsv1.JSONSchemaProps) string {
 		return "integer or text"
 	case p.Items != nil && p.Items.Schema != nil:
 		return "list of " + typeOf(*p.Items.Schema)
+	case isLabelSelector(p):
+		return "label selector"
 	case p.Format == "date-time":
 		return "time"
 	}

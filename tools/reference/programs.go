@@ -21,22 +21,36 @@ var flagLine = regexp.MustCompile(`(?m)^  -(\S+)(?: (\S+))?\n\s+\t(.*)$`)
 // flags returns the page about flags, from what the controller and the speaker print with --help.
 func flags(controller, speaker string) (string, error) {
 	var out strings.Builder
-	for _, program := range []struct {
-		name, path string
-		args       []string
-	}{{"controller", controller, nil}, {"speaker", speaker, nil}, {"speaker " + lb.APIAddressCommand, speaker, []string{lb.APIAddressCommand}}} {
-		help, err := exec.Command(program.path, append(program.args, "--help")...).CombinedOutput()
+	var tables []table
+	for _, command := range [][]string{{controller}, {speaker}, {speaker, lb.APIAddressCommand}} {
+		help, err := exec.Command(command[0], append(command[1:], "--help")...).CombinedOutput()
 		if err != nil {
-			return "", fmt.Errorf("%s --help: %w: %s", program.path, err, help)
+			return "", fmt.Errorf("%s --help: %w: %s", command[0], err, help)
 		}
-		rows := table{{"flag", "value", "meaning"}}
+		var rows table
 		for _, match := range flagLine.FindAllStringSubmatch(string(help), -1) {
 			rows = append(rows, []string{code("--" + match[1]), cmp.Or(match[2], "true or false"), match[3]})
 		}
-		fmt.Fprintf(&out, "## %s\n\n%s", program.name, rows)
+		tables = append(tables, rows)
 	}
+	section := func(title string, rows table) {
+		fmt.Fprintf(&out, "## %s\n\n%s", title, append(table{{"flag", "value", "meaning"}}, rows...))
+	}
+	ofController, ofSpeaker, ofMember := tables[0], tables[1], tables[2]
+	onlyController := ofController.without(ofSpeaker)
+	section("controller and speaker", ofController.without(onlyController))
+	section("controller", onlyController)
+	section("speaker", ofSpeaker.without(ofController))
+	section("speaker "+lb.APIAddressCommand, ofMember)
 	out.WriteString("## Environment variables\n\nThe manifests set these variables. A flag with the same meaning overrides the variable.\n\n" + variables.String())
 	return out.String(), nil
+}
+
+// without returns the rows that another table does not have.
+func (t table) without(other table) table {
+	return slices.DeleteFunc(slices.Clone(t), func(row []string) bool {
+		return slices.ContainsFunc(other, func(o []string) bool { return slices.Equal(o, row) })
+	})
 }
 
 var variables = table{
