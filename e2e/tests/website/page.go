@@ -36,7 +36,7 @@ func readPages(directory string) (pages []page, err error) {
 		}
 		text, err := os.ReadFile(file)
 		name, _ := filepath.Rel(directory, file)
-		if steps := parse(string(text)); len(steps) > 0 {
+		if steps := parse(name, string(text)); len(steps) > 0 {
 			pages = append(pages, page{name, steps})
 		}
 		return err
@@ -58,21 +58,33 @@ func (p page) rank() int {
 	return 1
 }
 
-// block matches a block of code, indented or not: its indentation, language and text. It skips blocks that name another test, as in
-// sh {tested="e2e/tests/deploy"}.
-var block = regexp.MustCompile("(?ms)^( *)```(yaml|sh)\n(.*?)^ *```$")
+// block matches a block of code, indented or not. The groups are its indentation, its language,
+// the name of another test, as in sh {tested="e2e/tests/deploy"}, and its text.
+var block = regexp.MustCompile("(?ms)^( *)```(yaml|sh)( \\{tested=\\S+\\})?\n(.*?)^ *```$")
+
+// forHerald matches manifests with a Service or with Herald's objects.
+var forHerald = regexp.MustCompile(`(?m)^(kind: Service|apiVersion: metallb\.io/.*)$`)
 
 // testedBy matches the parameter "tested" in the front matter of a page.
 var testedBy = regexp.MustCompile(`(?m)^tested: (\S+)$`)
 
-// parse returns the steps of a page. It returns no steps if the front matter names another test or marks the page as untested.
-func parse(text string) (steps []step) {
-	if by := testedBy.FindStringSubmatch(text); by != nil && by[1] != "e2e/tests/website" {
-		return nil
-	}
+// isHowTo reports whether readers come to a page with the objects of the page Start.
+func isHowTo(name string) bool { return strings.HasPrefix(name, "how-to/") }
+
+// parse returns the steps of a page. It skips what is marked as untested or as part of another
+// test, except the Services and Herald's objects in a how-to.
+func parse(name, text string) (steps []step) {
+	by := testedBy.FindStringSubmatch(text)
+	ownPage := by == nil || by[1] == "e2e/tests/website"
 	for _, b := range block.FindAllStringSubmatch(text, -1) {
-		code := strings.ReplaceAll("\n"+b[3], "\n"+b[1], "\n")
-		steps = append(steps, step{manifest: b[2] == "yaml", text: code})
+		indentation, language, otherTest, code := b[1], b[2], b[3], b[4]
+		code = strings.ReplaceAll("\n"+code, "\n"+indentation, "\n")
+		s := step{manifest: language == "yaml", text: code}
+		own := ownPage && otherTest == ""
+		buildsOnStart := isHowTo(name) && s.manifest && forHerald.MatchString(code)
+		if own || buildsOnStart {
+			steps = append(steps, s)
+		}
 	}
 	return steps
 }

@@ -14,8 +14,17 @@ func TestParse(t *testing.T) {
 		"---\ntested: false\n---\n\n":             nil,
 		"---\ntested: e2e/tests/bgp\n---\n\n":     nil,
 	} {
-		if got := parse(front + code); !reflect.DeepEqual(got, want) {
+		if got := parse("how-to/a.md", front+code); !reflect.DeepEqual(got, want) {
 			t.Errorf("front matter %q: got %v, want %v", front, got, want)
+		}
+	}
+}
+
+func TestServicesOfAHowToAreAlwaysApplied(t *testing.T) {
+	const text = "tested: false\n```yaml {tested=\"e2e/tests/sources\"}\nkind: Service\n```\n"
+	for name, want := range map[string]int{"how-to/a.md": 1, "migrate/a.md": 0} {
+		if got := parse(name, text); len(got) != want {
+			t.Errorf("%s: got %v, want %d steps", name, got, want)
 		}
 	}
 }

@@ -4,7 +4,6 @@ package website
 
 import (
 	"context"
-	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -12,7 +11,7 @@ import (
 	"time"
 
 	"github.com/herald-lb/herald/e2e/internal/herald"
-	"github.com/herald-lb/herald/e2e/internal/registry"
+	"github.com/herald-lb/herald/e2e/internal/must"
 	"github.com/herald-lb/herald/e2e/internal/workstation"
 	"github.com/herald-lb/herald/e2e/lab"
 )
@@ -29,37 +28,8 @@ func TestMain(m *testing.M) {
 	for image, program := range herald.Programs(root) {
 		programs[workstation.Images+"/"+path.Base(image)] = program
 	}
-	herald.Fixture{Lab: lab.Options{Name: "website", Light: true, Programs: programs}, SetUp: setUp, BeforeTests: enter}.Run(m)
-}
-
-// setUp creates the prerequisites of some pages: a registry, sudo, and the CRDs of Argo CD, Flux and the Prometheus operator.
-func setUp(ctx context.Context, l *lab.Lab) error {
-	if err := registry.Start(ctx, l, root); err != nil {
-		return err
-	}
-	if err := l.AddCommand(lab.Client, "sudo", "env"); err != nil {
-		return err
-	}
-	for _, tool := range gitOpsTools {
-		if err := tool.define(ctx, l); err != nil {
-			return err
-		}
-	}
-	return l.Apply(ctx, definition("ServiceMonitor")+definition("PrometheusRule"))
-}
-
-func definition(kind string) string {
-	name := strings.ToLower(kind)
-	return fmt.Sprintf(`---
-apiVersion: apiextensions.k8s.io/v1
-kind: CustomResourceDefinition
-metadata: {name: %[1]ss.monitoring.coreos.com}
-spec:
-  group: monitoring.coreos.com
-  scope: Namespaced
-  names: {kind: %[2]s, plural: %[1]ss, singular: %[1]s}
-  versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]
-`, name, kind)
+	options := lab.Options{Name: "website", Light: true, Networks: 2, Programs: programs}
+	herald.Fixture{Lab: options, SetUp: setUp, BeforeTests: enter}.Run(m)
 }
 
 func enter(ctx context.Context, l *lab.Lab) (err error) {
@@ -110,32 +80,82 @@ func kubectl(ctx context.Context, t *testing.T, args ...string) string {
 	return string(output)
 }
 
-// All pages share the cluster, so this also tests that their examples do not contradict each other.
+// TestPages follows each page as a reader who has just finished the page Start.
 func TestPages(t *testing.T) {
-	pages, err := readPages(root + "/website/content/docs")
-	if err != nil {
-		t.Fatal(err)
+	pages := must.Get(readPages(root + "/website/content/docs"))(t)
+	start, others, upgrade := pages[0], pages[1:len(pages)-1], pages[len(pages)-1]
+	if !t.Run(start.name, start.follow) {
+		return
 	}
-	for _, p := range pages {
+	for _, p := range others {
 		t.Run(p.name, func(t *testing.T) {
-			for _, s := range p.steps {
-				if err := s.run(t.Context()); err != nil {
-					t.Errorf("%v\nin this step:%s", err, s.text)
-				}
-			}
+			returnTo(t, start)
+			p.follow(t)
 		})
 	}
+	t.Run("all manifests together", func(t *testing.T) {
+		returnTo(t, start)
+		for _, p := range others {
+			p.applyManifests(t)
+		}
+		awaitServices(t)
+	})
+	t.Run(upgrade.name, upgrade.follow)
+}
+
+// follow performs the steps of the page in their order, and checks its Services and pools.
+func (p page) follow(t *testing.T) {
+	for _, s := range p.steps {
+		t.Logf("step:%s", s.text)
+		must.Succeed(t, s.run(t.Context()))
+		if p.name != last { // that page stops Herald for some steps
+			awaitServices(t)
+		}
+	}
+	awaitServices(t)
+	tryUnusedPools(t)
+	if isHowTo(p.name) {
+		if pool := tryNewService(t, "default", nil); pool != poolOfStart {
+			t.Errorf("a Service that requests nothing now gets the pool %q", pool)
+		}
+	}
+}
+
+func (p page) applyManifests(t *testing.T) {
+	t.Helper()
+	for _, s := range p.steps {
+		if !s.manifest {
+			continue
+		}
+		if err := s.run(t.Context()); err != nil {
+			t.Fatalf("%s: %v", p.name, err)
+		}
+	}
+}
+
+// poolOfStart names the pool and the advertisement of the page Start.
+const poolOfStart = "lan"
+
+// returnTo leaves only the Service and the configuration of the page Start.
+func returnTo(t *testing.T, start page) {
+	t.Helper()
+	const commands = `
+kubectl delete services --field-selector metadata.name!=kubernetes,metadata.name!=web
+kubectl patch service web --patch '{"spec": {"ipFamilyPolicy": "SingleStack"}}'
+kubectl delete l2advertisements,bgpadvertisements,bgppeers,ipaddresspools,communities,bfdprofiles \
+  --namespace metallb-system --field-selector metadata.name!=` + poolOfStart
+	// The webhook protects a BFDProfile until it has seen that the BGPPeer is gone.
+	remove := func(ctx context.Context) error { return execute(ctx, commands) }
+	must.Succeed(t, herald.Await(t.Context(), "the removal of other pages' objects", remove))
+	start.applyManifests(t)
 }
 
 // run performs the step as a reader of the documentation would, on a machine in the nodes' network.
 func (s step) run(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
 	defer cancel()
-	switch {
-	case s.manifest:
+	if s.manifest {
 		return cluster.Apply(ctx, s.text)
-	case strings.HasPrefix(s.text, "\ncurl "): // kube-proxy needs a moment before a new Service answers
-		return herald.Await(ctx, "an answer", func(ctx context.Context) error { return execute(ctx, s.text) })
 	}
 	return execute(ctx, s.text)
 }
