@@ -110,16 +110,16 @@ func mayElect(self Member, others []Member) bool {
 	if self.Permit == Free || hasOwner(others) {
 		return true
 	}
-	ownerMayLive := slices.ContainsFunc(others, func(m Member) bool { return m.Owns && m.Unheard })
+	ownerMayLive := slices.ContainsFunc(others, func(m Member) bool { return m.Owns && m.SpeakerSilent })
 	return self.Permit == Inherits && !ownerMayLive && (self.Health == Ready || !isAlone(others))
 }
 
 func hasOwner(others []Member) bool {
-	return slices.ContainsFunc(others, func(m Member) bool { return m.Answers && m.Owns })
+	return slices.ContainsFunc(others, func(m Member) bool { return m.SpeakerUp && m.Owns })
 }
 
 func isAlone(others []Member) bool {
-	return !slices.ContainsFunc(others, func(m Member) bool { return m.Answers })
+	return !slices.ContainsFunc(others, func(m Member) bool { return m.SpeakerUp })
 }
 
 // candidates returns the members among which package plan elects the owner:
@@ -129,7 +129,7 @@ func isAlone(others []Member) bool {
 //  3. If the kernel of a node answers for the address, that node wins. Otherwise, two nodes would answer.
 //  4. The present owner wins.
 func candidates(all []Member) []Member {
-	all = only(all, func(m Member) bool { return m.Answers })
+	all = only(all, func(m Member) bool { return m.SpeakerUp })
 	best := Leaving
 	for _, m := range all {
 		best = max(best, m.Health)

@@ -12,7 +12,7 @@ import (
 func participants(states ...State) (all []ownership.Participant) {
 	for i, s := range states {
 		s.Permit = Free
-		all = append(all, ownership.Participant{Name: lb.NodeName(rune('a' + i)), Label: s.Label(), Answers: true})
+		all = append(all, ownership.Participant{Name: lb.NodeName(rune('a' + i)), Label: s.Label(), SpeakerUp: true})
 	}
 	return all
 }
@@ -66,7 +66,7 @@ func TestEveryCombinationHasTheSameCandidatesForAllMembers(t *testing.T) {
 	for _, a := range states {
 		for _, b := range states {
 			all := participants(a, b, State{Health: Ready, Steady: true, Owns: true, Term: 9})
-			all[2].Answers = false
+			all[2].SpeakerUp = false
 			got := []byte(endpoints(all))
 			slices.Reverse(all)
 			reversed := []byte(endpoints(all))
@@ -80,7 +80,7 @@ func TestEveryCombinationHasTheSameCandidatesForAllMembers(t *testing.T) {
 
 func TestTerms(t *testing.T) {
 	lost := Members(participants(State{Owns: true, Term: 4}))
-	lost[0].Answers = false
+	lost[0].SpeakerUp = false
 	rival := Members(participants(State{Owns: true, Term: 4}))
 	follower := Members(participants(State{Term: 4}))
 	for name, test := range map[string]struct {
@@ -107,7 +107,7 @@ func FuzzLabel(f *testing.F) {
 	f.Add(string(State{Health: Ready, Owns: true, Term: 3}.Label()))
 	f.Add(`{"health":200}`)
 	f.Fuzz(func(t *testing.T, label string) {
-		all := []ownership.Participant{{Name: "b", Label: ownership.Label(label), Answers: true}}
+		all := []ownership.Participant{{Name: "b", Label: ownership.Label(label), SpeakerUp: true}}
 		if h := Members(all)[0].Health; h > Ready || endpoints(append(participants(State{Health: Ready}), all...)) == "" {
 			t.Errorf("got the health %d, or no candidate", h)
 		}

@@ -155,7 +155,7 @@ func compareMACs(a, b lb.MAC) int { return bytes.Compare(a[:], b[:]) }
 func (w *Watch) Step(now ownership.Time, s Situation) Orders {
 	follows := !s.Self.Owns && (hasOwner(s.Others) || s.Elected && w.permit == Inherits)
 	switch {
-	case !s.Self.Answers: // the link does not work, so nothing that this member has heard still holds
+	case !s.Self.SpeakerUp: // the link does not work, so nothing that this member has heard still holds
 		*w = Watch{proxies: w.proxies}
 		return Orders{Next: ownership.Never}
 	case follows:

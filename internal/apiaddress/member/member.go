@@ -215,7 +215,7 @@ func (m *member) update(leaving bool) error {
 		}
 	})
 	for _, o := range all {
-		if o.Answers {
+		if o.SpeakerUp {
 			status.Members = append(status.Members, o.Name)
 		}
 	}
@@ -224,7 +224,7 @@ func (m *member) update(leaving bool) error {
 	m.mu.Lock()
 	f := m.finding
 	steady := time.Since(m.since) >= apiaddress.SteadyTime
-	m.rules.HideRefusals = slices.ContainsFunc(all[1:], func(o apiaddress.Member) bool { return o.Answers && o.Health > apiaddress.Down })
+	m.rules.HideRefusals = slices.ContainsFunc(all[1:], func(o apiaddress.Member) bool { return o.SpeakerUp && o.Health > apiaddress.Down })
 	m.rules.Unassigned = !m.assigned
 	// Clients may stay with an API server that works, or has just begun to shut down.
 	elsewhere := status.Owner != lb.NodeName(m.node) && (status.Owner != "" || len(m.status.Outsiders) > 0)

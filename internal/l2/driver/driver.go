@@ -37,7 +37,7 @@ import (
 
 // Config configures a Driver.
 type Config struct {
-	// Machine needs no Run, and no address in Self.
+	// Machine needs no Incarnation, and no address in Self.
 	Machine ownership.Config
 	// Members is nil if gossip is off. The Driver starts it.
 	Members *gossip.Members
@@ -108,7 +108,7 @@ type Driver struct {
 
 // New returns a Driver.
 func New(l log.Logger, c Config) *Driver {
-	c.Machine.Run = 1 + rand.Uint32N(1<<31)
+	c.Machine.Incarnation = 1 + rand.Uint32N(1<<31)
 	d := &Driver{Config: c, logger: l, zero: time.Now().Add(-time.Hour), frames: map[ownership.Event]bool{}, regraded: wake.New()}
 	d.lookout = c.Announcer.NewLookout(d.seen, func(round uint64) { d.Post(ownership.Asked(round)) })
 	d.gossip = gossipHandler{Driver: d, busy: make(chan struct{}, maxBusy), searched: make(chan struct{})}
@@ -116,7 +116,7 @@ func New(l log.Logger, c Config) *Driver {
 	d.table.request(nil)
 	if c.Members != nil {
 		c.Machine.Self.Addr = c.Members.Addr()
-		d.publish(ownership.FirstReport(c.Machine.Run))
+		d.publish(ownership.FirstMetadata(c.Machine.Incarnation))
 	}
 	d.machine = ownership.New(c.Machine)
 	return d
@@ -150,7 +150,7 @@ func (d *Driver) offer(e ownership.Event, urgent bool) {
 
 // Claimed is the callback of the same name in [responder.Config].
 func (d *Driver) Claimed(a netip.Addr, mac net.HardwareAddr) {
-	d.offerFrame(ownership.Claim{Address: a, MAC: lb.MACOf(mac)})
+	d.offerFrame(ownership.GratuitousFrame{Address: a, MAC: lb.MACOf(mac)})
 }
 
 func (d *Driver) seen(u responder.Use) {
@@ -333,9 +333,9 @@ func (d *Driver) carryOut(a *ownership.Actions) {
 			d.Neighbors(a.MACs)
 		}
 	}
-	hasNews := len(a.Verdicts)+len(a.Takeovers) > 0 || a.StatusChanged || a.Reunited
+	hasNews := len(a.Verdicts)+len(a.Takeovers) > 0 || a.StatusChanged || a.Reconnected
 	if d.Observe != nil && hasNews {
-		r := Result{Verdicts: a.Verdicts, Takeovers: a.Takeovers, Reunited: a.Reunited, Zero: d.zero}
+		r := Result{Verdicts: a.Verdicts, Takeovers: a.Takeovers, Reunited: a.Reconnected, Zero: d.zero}
 		if a.StatusChanged {
 			r.Status = new(d.machine.Status())
 		}
@@ -420,7 +420,7 @@ func (d *Driver) ping(to liveness.Target) {
 	}
 }
 
-func (d *Driver) publish(r liveness.Report) { d.Members.Publish(encode(r)) }
+func (d *Driver) publish(r liveness.Metadata) { d.Members.Publish(encode(r)) }
 
 // encode returns the JSON of a report or a message. Their types cannot fail.
 func encode(value any) []byte {

@@ -34,12 +34,12 @@ func (g gossipHandler) run(ctx context.Context) error {
 
 // LeaveMessage returns the message with which the speaker of a node says that it stops. "returns" means that it expects a successor.
 func LeaveMessage(node lb.NodeName, returns bool) []byte {
-	return encode(ownership.Message{Notice: liveness.Notice{Leaving: node, Returns: returns}})
+	return encode(ownership.Message{Notice: liveness.Notice{Leaving: node, Restarts: returns}})
 }
 
 // Found implements [gossip.Handler], like the methods below.
 func (g gossipHandler) Found(m gossip.Member) {
-	g.Post(liveness.Member{Peer: liveness.Peer{Name: lb.NodeName(m.Name), Addr: m.Addr}, Report: liveness.ParseReport(m.Metadata)})
+	g.Post(liveness.Member{Peer: liveness.Peer{Name: lb.NodeName(m.Name), Addr: m.Addr}, Metadata: liveness.ParseMetadata(m.Metadata)})
 }
 
 func (g gossipHandler) Lost(name string, silent time.Duration) {
@@ -67,7 +67,7 @@ func memberOf(p liveness.Peer) gossip.Member {
 }
 
 func (g gossipHandler) carryOut(a *ownership.Actions) {
-	for _, p := range a.Probes {
+	for _, p := range a.SpeakerProbes {
 		g.inBackground(func() { g.probe(p) })
 	}
 	if a.Publish != nil {

@@ -34,7 +34,7 @@ func (g *Grader) updateFreeze(n *liveness.Node) (frozen bool) {
 		return false
 	}
 	f := g.freezes[n.Name]
-	if !n.Unheard {
+	if !n.SpeakerSilent {
 		return f.frozen
 	}
 	if g.now >= f.askedAt+ProxyTimeout {

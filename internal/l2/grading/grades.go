@@ -120,7 +120,7 @@ func (g *Grader) observeAll(v *liveness.View) {
 	for n := range v.All {
 		frozen := n != v.Self && g.updateFreeze(n)
 		if n != v.Self && v.Started {
-			g.recordOf(n.Name).ObserveSilence(!n.Speaks || v.Deaf, g.now)
+			g.recordOf(n.Name).ObserveSilence(!n.SpeakerUp || v.GossipDown, g.now)
 		}
 		if !n.Forwards {
 			continue

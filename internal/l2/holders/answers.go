@@ -9,34 +9,36 @@ import (
 )
 
 const (
-	// BurstTime is the length of a burst. Its third frame goes out just after burstWindow. Some clients ignore the first two.
+	// BurstTime is the length of a burst. Its third frame follows burstWindow: some clients ignore
+	// the first two.
 	BurstTime   = 5 * time.Second
 	burstWindow = time.Second
-	// overlapTime is how long the previous owner goes on answering all requests. The speakers do not all learn of a change at the same moment.
+	// overlapTime is how long the previous owner still answers broadcasts, because the new owner
+	// may learn of the change later.
 	overlapTime = 500 * time.Millisecond
 )
 
 // burst is the last burst with which this node has moved clients.
 type burst struct {
-	// to is the node whose MAC address it gives out, or "" if it has been cut short.
-	to     lb.NodeName
-	began  Time
-	number uint32
-	// unfinished means that it has ended no holds yet. "heard" means that the link has worked since it began.
-	unfinished, heard bool
+	// nextHop is the node that the burst points clients to, or "" if it was cut short.
+	nextHop lb.NodeName
+	began   Time
+	number  uint32
+	// unfinished: it has ended no holds yet. linkWorked: the link has worked since it began.
+	unfinished, linkWorked bool
 }
 
 // chooseOwner returns the elected node, unless this one has to yield to another (rule 6).
-func (s *settling) chooseOwner() lb.NodeName {
+func (s *reconciler) chooseOwner() lb.NodeName {
 	self := s.table.self
 	mayYield := s.Owner == self || s.Owner == "" && s.node(self).Stale
 	switch {
-	case !mayYield && s.Deaf: // the claim stays, because the claimant will not repeat it
+	case !mayYield && s.Isolated: // keep yieldTo: the preemptor will not repeat its frame
 		return s.Owner
 	case !mayYield:
 		s.yieldTo = ""
-	case s.Deaf:
-		s.yieldTo = s.claimant()
+	case s.Isolated:
+		s.yieldTo = s.preemptor()
 		s.result.TakenBy = s.yieldTo
 	default:
 		s.yieldTo = s.betterOwner()
@@ -44,12 +46,13 @@ func (s *settling) chooseOwner() lb.NodeName {
 	return cmp.Or(s.yieldTo, s.Owner)
 }
 
-// claimant returns the node that has taken the address from this one with a gratuitous frame, or "".
-func (s *settling) claimant() lb.NodeName {
+// preemptor returns the node that has taken the address from this one with a gratuitous frame, or "".
+func (s *reconciler) preemptor() lb.NodeName {
 	node := s.yieldTo
-	crosses := s.now < s.burst.began+burstWindow && s.claimed > s.table.self // of two bursts at the same time, only one may yield
-	if s.claimed != "" && !crosses {
-		node = s.claimed
+	// Of two owners that burst at the same time, only one may yield.
+	winsTie := s.now < s.burst.began+burstWindow && s.gratuitousFrom > s.table.self
+	if s.gratuitousFrom != "" && !winsTie {
+		node = s.gratuitousFrom
 	}
 	if !s.node(node).Reachable {
 		return ""
@@ -57,18 +60,19 @@ func (s *settling) claimant() lb.NodeName {
 	return node
 }
 
-// betterOwner returns a node that says that it owns the address, and has the better right to it, or "". Both nodes come to the same result.
-func (s *settling) betterOwner() lb.NodeName {
+// betterOwner returns a rival owner that takes precedence, or "". Both nodes get the same result.
+func (s *reconciler) betterOwner() lb.NodeName {
 	for _, e := range s.entries {
 		n := s.node(e.node)
-		if e.word.Gives != "" && n.Speaks && n.Reachable && s.yieldsTo(n, e.word) {
+		isRival := e.claim.NextHop != "" && n.SpeakerUp && n.Reachable
+		if isRival && s.yieldsTo(n, e.claim) {
 			return e.node
 		}
 	}
 	return ""
 }
 
-func (s *settling) yieldsTo(n Node, word Word) bool {
+func (s *reconciler) yieldsTo(n Node, claim Claim) bool {
 	me := s.node(s.table.self)
 	if s.Owner == "" || n.Stale != me.Stale {
 		return me.Stale
@@ -76,88 +80,88 @@ func (s *settling) yieldsTo(n Node, word Word) bool {
 	if n.Name == s.yieldTo {
 		return n.Serves || n.Name < me.Name
 	}
-	// The word of the previous owner is no objection, unless it has read that this node is the owner.
-	knowsOfThisOwner := s.table.said[s.addr].Gives != "" && s.table.speakers[n.Name].read >= s.saidIn
+	// The previous owner is a rival only if it keeps its claim after acknowledging ours.
+	knowsOfThisOwner := s.table.ownClaims[s.addr].NextHop != "" && s.table.speakers[n.Name].ack >= s.claimSeq
 	if !knowsOfThisOwner {
 		return false
 	}
-	thinksThisNodeServes := slices.Contains(word.Holders, me.Name)
+	thinksThisNodeServes := slices.Contains(claim.Holders, me.Name)
 	if n.Serves != thinksThisNodeServes {
 		return n.Serves
 	}
 	return n.Name < me.Name
 }
 
-// absentHolder returns the holder whose clients may be asking all nodes, or "". They must not be moved (rule 5).
-func (s *settling) absentHolder() lb.NodeName {
+// absentHolder returns the holder that needs a stand-in to keep its clients (rule 5), or "".
+func (s *reconciler) absentHolder() lb.NodeName {
 	for _, e := range slices.Backward(s.entries) {
-		until := s.node(e.node).AbsentUntil
-		if e.hold == Certain && s.now < until && !s.fails(e) {
-			s.settleAt(until)
+		until := s.node(e.node).StandInUntil
+		if e.hold == Certain && s.now < until && !s.cannotServe(e) {
+			s.requeueAt(until)
 			return e.node
 		}
 	}
 	return ""
 }
 
-// target returns the node whose MAC address this node gives out as the owner.
-func (s *settling) target() lb.NodeName {
+// nextHop returns the node whose MAC address this node gives out as the owner.
+func (s *reconciler) nextHop() lb.NodeName {
 	if absent := s.absentHolder(); absent != "" {
 		return absent
 	}
 	for _, e := range slices.Backward(s.entries) {
-		if s.Pending && e.hold == Certain && !s.fails(e) {
+		if s.ProxyPending && e.hold == Certain && !s.cannotServe(e) {
 			return e.node
 		}
 	}
-	return s.Server
+	return s.Forwarder
 }
 
-// lead answers as the owner, and returns the word for that.
-func (s *settling) lead() Word {
+// answerAsOwner answers as the owner, and returns the claim for that.
+func (s *reconciler) answerAsOwner() Claim {
 	self := s.table.self
-	target := s.target()
-	s.moveFront(target)
-	s.raise(s.now, target, Certain)
-	s.result.Failed = s.failedHolder(target)
-	moves := s.result.Failed != "" || s.isDrained(target)
-	if moves && !s.Quiet {
-		s.moveClients(target)
+	nextHop := s.nextHop()
+	s.setActive(nextHop)
+	s.raiseHold(s.now, nextHop, Certain)
+	s.result.Failed = s.failedHolder(nextHop)
+	needsBurst := s.result.Failed != "" || s.isDrained(nextHop)
+	if needsBurst && !s.Resyncing {
+		s.moveClients(nextHop)
 	} else {
 		s.burst.unfinished = false
 	}
-	sole := s.holders() == 1 && s.of(target).hold == Certain
+	sole := s.holderCount() == 1 && s.entryOf(nextHop).hold == Certain
 
-	// Gratuitous frames are harmless if they give the MAC address of the only holder. A stand-in sends them only during a burst.
+	// Gratuitous frames for the only holder are harmless. A stand-in sends them only in a burst.
 	s.answer = lb.Announcement{Address: s.addr, Role: lb.QuietOwner, Links: s.Links}
-	draws := (moves || sole) && !s.Quiet
-	if !draws || s.burst.to != target {
-		s.burst.to = ""
+	sendsGratuitous := (needsBurst || sole) && !s.Resyncing
+	if !sendsGratuitous || s.burst.nextHop != nextHop {
+		s.burst.nextHop = ""
 	}
-	if target != self {
-		s.answer.Absent = target
-		draws = s.burst.to != "" && s.now < s.burst.began+BurstTime
-		s.settleAt(s.burst.began + BurstTime)
+	if nextHop != self {
+		s.answer.Absent = nextHop
+		sendsGratuitous = s.burst.nextHop != "" && s.now < s.burst.began+BurstTime
+		s.requeueAt(s.burst.began + BurstTime)
 	}
-	if draws {
+	if sendsGratuitous {
 		s.answer.Role = lb.Owner
 		s.answer.Bursts = s.burst.number
 	}
-	word := Word{Hold: s.of(self).hold, Gives: target}
+	claim := Claim{Hold: s.entryOf(self).hold, NextHop: nextHop}
 	for _, e := range s.entries {
-		willCount := e.unread && e.word.Hold != None // its node must not take that for the end of its hold
-		if e.hold != None || willCount {
-			word.Holders = append(word.Holders, e.node)
+		holdPending := e.unapplied && e.claim.Hold != None // if unlisted, it would give up its hold
+		if e.hold != None || holdPending {
+			claim.Holders = append(claim.Holders, e.node)
 		}
 	}
-	slices.Sort(word.Holders)
-	return word
+	slices.Sort(claim.Holders)
+	return claim
 }
 
 // failedHolder returns a holder whose clients need a burst, or "". It prefers the previous owner.
-func (s *settling) failedHolder(target lb.NodeName) (failed lb.NodeName) {
+func (s *reconciler) failedHolder(nextHop lb.NodeName) (failed lb.NodeName) {
 	for _, e := range s.entries {
-		mustLeave := e.hold != None && e.node != target && s.fails(e) || e.hold == FormerMAC
+		mustLeave := e.hold != None && e.node != nextHop && s.cannotServe(e) || e.hold == FormerMAC
 		if mustLeave && (failed == "" || e.node == s.result.GainedFrom) {
 			failed = e.node
 		}
@@ -165,92 +169,92 @@ func (s *settling) failedHolder(target lb.NodeName) (failed lb.NodeName) {
 	return failed
 }
 
-// isDrained reports whether the other holders have had their drain time. That does not run while this node stands in.
-func (s *settling) isDrained(target lb.NodeName) bool {
-	if s.holders() < 2 || target != s.Server || s.Pending {
+// isDrained reports whether the drain time is over. No drain ends while this node stands in.
+func (s *reconciler) isDrained(nextHop lb.NodeName) bool {
+	if s.holderCount() < 2 || nextHop != s.Forwarder || s.ProxyPending {
 		return false
 	}
-	s.settleAt(s.moved + s.DrainTime)
-	return s.now >= s.moved+s.DrainTime
+	s.requeueAt(s.drainStart + s.DrainTime)
+	return s.now >= s.drainStart+s.DrainTime
 }
 
-// moveClients begins a burst unless one is under way, and ends the other holds when the clients must have heard it (rule 3).
-func (s *settling) moveClients(target lb.NodeName) {
+// moveClients starts or continues a burst, and ends the other holds once it got through (rule 3).
+func (s *reconciler) moveClients(nextHop lb.NodeName) {
 	b := &s.burst
-	heard := !s.Unheard && !s.node(target).UnknownMAC
-	goesOn := b.to == target && (b.unfinished || s.now < b.began+burstWindow)
-	if !goesOn || heard && !b.heard {
-		*b = burst{to: target, began: s.now, number: b.number + 1}
+	linkWorks := !s.LinkSuspect && !s.node(nextHop).UnknownMAC
+	goesOn := b.nextHop == nextHop && (b.unfinished || s.now < b.began+burstWindow)
+	if !goesOn || linkWorks && !b.linkWorked {
+		*b = burst{nextHop: nextHop, began: s.now, number: b.number + 1}
 	}
-	b.heard = heard
-	b.unfinished = !heard || s.now < b.began+s.table.linkCheck
+	b.linkWorked = linkWorks
+	b.unfinished = !linkWorks || s.now < b.began+s.table.linkDetectTime
 	if b.unfinished {
-		s.settleAt(b.began + s.table.linkCheck)
+		s.requeueAt(b.began + s.table.linkDetectTime)
 	} else {
-		s.leaveOnly(target)
+		s.endOtherHolds(nextHop)
 	}
 }
 
-// follow answers while another node is the owner, or none is, and returns the word for that.
-func (s *settling) follow(owner lb.NodeName) Word {
+// answerAsBackup answers while this node is not the owner, and returns its claim.
+func (s *reconciler) answerAsBackup(owner lb.NodeName) Claim {
 	self := s.table.self
-	s.burst.to = ""
+	s.burst.nextHop = ""
 	s.burst.unfinished = false
 	s.presumeHolder(owner)
-	s.endUntoldDrain(owner)
+	s.expireDrain(owner)
 
-	own := s.of(self)
-	word := Word{Hold: own.hold, Fails: own.hold != None && s.fails(own)}
+	own := s.entryOf(self)
+	claim := Claim{Hold: own.hold, CannotServe: own.hold != None && s.cannotServe(own)}
 	if own.hold != None {
-		word.Terms = s.terms
+		claim.Terms = s.terms
 	}
 	switch {
 	case owner == "" || owner == self:
 		s.answer = lb.Announcement{}
 	case s.overlaps():
 		s.answer = lb.Announcement{Address: s.addr, Role: lb.QuietOwner, Links: s.answer.Links, Absent: s.answer.Absent}
-		s.settleAt(s.overlapEnds)
-	case own.hold != None && !word.Fails:
+		s.requeueAt(s.overlapEnds)
+	case own.hold != None && !claim.CannotServe:
 		s.answer = lb.Announcement{Address: s.addr, Role: lb.PreviousOwner}
 	default:
 		s.answer = lb.Announcement{}
 	}
-	return word
+	return claim
 }
 
-// presumeHolder counts a node that has just been elected as a holder (rule 1). It may fail before it can say so.
-func (s *settling) presumeHolder(owner lb.NodeName) {
-	front := s.Server
+// presumeHolder makes a newly elected node a holder (rule 1): it may fail before it sends a claim.
+func (s *reconciler) presumeHolder(owner lb.NodeName) {
+	active := s.Forwarder
 	if owner != s.Owner {
-		front = owner
+		active = owner
 	} else if owner == s.table.self {
-		front = ""
+		active = ""
 	}
-	isNew := front != s.front
-	s.moveFront(front)
-	if isNew && front != "" && s.absentHolder() == "" {
-		s.raise(s.now, front, Certain)
-		e := s.find(front)
-		e.elected = e.word.Gives == ""
+	isNew := active != s.active
+	s.setActive(active)
+	if isNew && active != "" && s.absentHolder() == "" {
+		s.raiseHold(s.now, active, Certain)
+		e := s.find(active)
+		e.presumed = e.claim.NextHop == ""
 	}
 }
 
-// endUntoldDrain ends the other holds after the drain time if the owner says nothing, as a speaker of MetalLB does.
-func (s *settling) endUntoldDrain(owner lb.NodeName) {
-	othersHold := slices.ContainsFunc(s.entries, func(e entry) bool { return e.hold != None && e.node != s.front })
-	if s.front == "" || s.of(owner).word.Gives != "" || !othersHold {
+// expireDrain ends a drain on time if the owner sends no claims, like a speaker of MetalLB.
+func (s *reconciler) expireDrain(owner lb.NodeName) {
+	othersHold := slices.ContainsFunc(s.entries, func(e entry) bool { return e.hold != None && e.node != s.active })
+	if s.active == "" || s.entryOf(owner).claim.NextHop != "" || !othersHold {
 		return
 	}
-	s.settleAt(s.moved + s.DrainTime)
-	if s.now >= s.moved+s.DrainTime {
-		s.raise(s.now, s.front, Certain)
-		s.leaveOnly(s.front)
+	s.requeueAt(s.drainStart + s.DrainTime)
+	if s.now >= s.drainStart+s.DrainTime {
+		s.raiseHold(s.now, s.active, Certain)
+		s.endOtherHolds(s.active)
 	}
 }
 
 // overlaps reports whether this node has just stopped being the owner, and goes on answering as before.
-func (s *settling) overlaps() bool {
+func (s *reconciler) overlaps() bool {
 	answeredAll := s.answer.Address.IsValid() && s.answer.Role != lb.PreviousOwner
-	given := s.of(cmp.Or(s.answer.Absent, s.table.self))
-	return answeredAll && s.now < s.overlapEnds && given.hold != None && !s.fails(given)
+	nextHop := s.entryOf(cmp.Or(s.answer.Absent, s.table.self))
+	return answeredAll && s.now < s.overlapEnds && nextHop.hold != None && !s.cannotServe(nextHop)
 }

@@ -8,48 +8,48 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// address is what this speaker knows about the clients of an address. Each speaker knows that for all addresses, so a failover waits for no message.
+// address is the state of one address. All speakers track it, so a failover waits for no message.
 type address struct {
 	addr netip.Addr
 	// exists means that a Service has the address.
 	exists bool
 	// entries ends with the node that got new clients last.
 	entries []entry
-	// owner is the last owner. "front" is the node that gets new clients, as far as this speaker knows.
-	owner, front lb.NodeName
-	// moved is the last time at which a node began or stopped getting new clients. The drain time counts from it.
-	moved Time
-	// saidIn is the first statement that has the present word of this speaker.
-	saidIn uint32
+	// owner is the last known owner, and "active" the node that gets new clients.
+	owner, active lb.NodeName
+	// drainStart is when a node last began or stopped getting new clients.
+	drainStart Time
+	// claimSeq is the Seq of the first ClaimSet with this speaker's current claim.
+	claimSeq uint32
 	// implied means that this node is the first owner, and nobody has disputed that. The others
 	// know that from their own elections, so it needs no message (rule 1).
 	implied bool
-	// terms is for Word.Terms.
+	// terms counts how often this node has become the owner.
 	terms uint32
-	// claimed is the node of a gratuitous frame that has just arrived. yieldTo has the address although this node is elected.
-	claimed, yieldTo lb.NodeName
+	// gratuitousFrom has just sent a gratuitous frame. yieldTo overrides this node's election.
+	gratuitousFrom, yieldTo lb.NodeName
 
-	// answer is how this node answers. Until the time overlapEnds, it answers all requests although it is no longer the owner.
+	// answer is how this node answers. A previous owner answers broadcasts until overlapEnds.
 	answer      lb.Announcement
 	overlapEnds Time
 	burst       burst
 
-	// due is the time at which the address has to be settled again.
 	due Time
-	// "listed" means that the address is in Table.unsettled, which it leaves a step after it is no longer unsettled.
-	queued, unsettled, listed bool
+	// tracked: the address is in Table.transitions. Due removes it once inTransition is false.
+	queued, inTransition, tracked bool
 }
 
-// entry is about one node. The hold follows the word, except that it can begin earlier (rules 1 and 7) and end earlier (rules 3 and 4).
+// entry is about one node. The hold follows the claim, except that it can begin earlier (rules 1
+// and 7) and end earlier (rules 3 and 4).
 type entry struct {
 	node lb.NodeName
 	hold Hold
-	// word is the last word of the node's speaker. It is zero for this node.
-	word Word
-	// unread means that the word is new, and has not been counted yet. That waits while the node is unreachable, which "away" means.
-	unread, away bool
-	// elected means that the node has won an election, and has not said yet that it has noticed that.
-	elected bool
+	// claim is the last claim of the node's speaker. It is zero for this node.
+	claim Claim
+	// unapplied: the claim has not raised the hold yet. That waits until the node is reachable.
+	unapplied, wasUnreachable bool
+	// presumed: the node is elected, but has not claimed ownership yet.
+	presumed bool
 }
 
 // find returns nil if there is no entry. The result is valid until an entry is added.
@@ -60,15 +60,14 @@ func (a *address) find(node lb.NodeName) *entry {
 	return nil
 }
 
-// of returns the entry of a node, or the zero value.
-func (a *address) of(node lb.NodeName) entry {
+func (a *address) entryOf(node lb.NodeName) entry {
 	if e := a.find(node); e != nil {
 		return *e
 	}
 	return entry{}
 }
 
-func (a *address) holders() (count int) {
+func (a *address) holderCount() (count int) {
 	for _, e := range a.entries {
 		if e.hold != None {
 			count++
@@ -86,14 +85,13 @@ func (a *address) lastHolder() lb.NodeName {
 	return ""
 }
 
-// raise lets a node have at least this hold.
-func (a *address) raise(now Time, node lb.NodeName, hold Hold) {
-	e := a.of(node)
+func (a *address) raiseHold(now Time, node lb.NodeName, hold Hold) {
+	e := a.entryOf(node)
 	if hold <= e.hold {
 		return
 	}
 	if e.hold == None {
-		a.moved = now
+		a.drainStart = now
 	}
 	e.node = node
 	e.hold = hold
@@ -101,11 +99,11 @@ func (a *address) raise(now Time, node lb.NodeName, hold Hold) {
 	a.entries = append(a.entries, e)
 }
 
-// leaveOnly records that a burst has given the present MAC address of a node to all clients.
-func (a *address) leaveOnly(node lb.NodeName) {
+// endOtherHolds records that a burst has given the present MAC address of a node to all clients.
+func (a *address) endOtherHolds(node lb.NodeName) {
 	for i := range a.entries {
 		e := &a.entries[i]
-		e.unread = false
+		e.unapplied = false
 		if e.node == node {
 			e.hold = min(e.hold, Certain)
 		} else {
@@ -114,50 +112,51 @@ func (a *address) leaveOnly(node lb.NodeName) {
 	}
 }
 
-// hear records the word of another speaker, and reports whether it is new. A word that is only repeated brings back no hold.
-func (a *address) hear(now Time, from lb.NodeName, word Word) (isNew bool) {
-	before := a.of(from)
-	if word.equal(before.word) {
+// setClaim stores another speaker's claim. A repeated claim does not revive an ended hold.
+func (a *address) setClaim(now Time, from lb.NodeName, claim Claim) (isNew bool) {
+	before := a.entryOf(from)
+	if claim.equal(before.claim) {
 		return false
 	}
 	if a.find(from) == nil {
 		a.entries = append(a.entries, entry{node: from})
 	}
 	e := a.find(from)
-	e.word = word
-	e.unread = true
-	endsOldHold := before.word.Hold != None && !e.elected
-	if word.Hold == None && (endsOldHold || word.Gives != "") {
+	e.claim = claim
+	e.unapplied = true
+	endsOldHold := before.claim.Hold != None && !e.presumed
+	if claim.Hold == None && (endsOldHold || claim.NextHop != "") {
 		e.hold = None
 	}
-	if word.Gives != "" {
-		e.elected = false
+	if claim.NextHop != "" {
+		e.presumed = false
 	}
-	stopsGiving := before.word.Gives != "" && word.Gives != before.word.Gives
-	if stopsGiving || word.Terms > before.word.Terms {
-		a.moved = now
+	nextHopChanged := before.claim.NextHop != "" && claim.NextHop != before.claim.NextHop
+	if nextHopChanged || claim.Terms > before.claim.Terms {
+		a.drainStart = now
 	}
-	if from == a.yieldTo && word.Gives == "" {
+	if from == a.yieldTo && claim.NextHop == "" {
 		a.yieldTo = ""
 	}
 	return true
 }
 
-// isSettled reports whether only the owner holds an address, and nothing is left to do or to wait for.
-func (a *address) isSettled() bool {
-	othersMatter := slices.ContainsFunc(a.entries, func(e entry) bool { return e.hold != None && (e.node != a.owner || e.hold != Certain) })
-	return !othersMatter && a.due == Never && a.yieldTo == "" && !a.burst.unfinished && a.front == a.owner
+// isStable reports whether only the owner holds an address, and nothing is left to do or to wait for.
+func (a *address) isStable() bool {
+	mustEnd := func(e entry) bool { return e.hold != None && (e.node != a.owner || e.hold != Certain) }
+	nothingPending := a.due == Never && a.yieldTo == "" && !a.burst.unfinished
+	return nothingPending && a.active == a.owner && !slices.ContainsFunc(a.entries, mustEnd)
 }
 
 // isOwnedAlone reports whether this node announces its own MAC address with gratuitous frames,
-// and no other node holds the address or says anything about it.
+// and no other node holds or claims the address.
 func (a *address) isOwnedAlone() bool {
 	announces := a.answer.Address.IsValid() && a.answer.Role == lb.Owner && a.answer.Absent == ""
 	return announces && len(a.entries) == 1
 }
 
-// settling is one application of the rules to an address.
-type settling struct {
+// reconciler is one application of the rules to an address.
+type reconciler struct {
 	*address
 	*Situation
 	table  *Table
@@ -165,60 +164,63 @@ type settling struct {
 	result Result
 }
 
-// settle applies the rules, and returns the word of this speaker.
-func (s *settling) settle() (word Word) {
+func (s *reconciler) reconcile() (claim Claim) {
 	if !s.Exists {
 		s.result.Released = s.exists
 		s.release()
-		return Word{}
+		return Claim{}
 	}
 	s.exists = true
 	owner := s.chooseOwner()
-	leads := owner == s.table.self && s.Announces && s.Server != ""
-	s.countWords()
-	s.noteNewMACs()
-	s.believeOwners(leads)
-	s.countGivenMACs()
-	s.changeOwner(owner, leads)
-	if leads {
-		word = s.lead()
+	isOwner := owner == s.table.self && s.Announces && s.Forwarder != ""
+	s.applyClaims()
+	s.markFormerMACs()
+	s.applyHolderLists(isOwner)
+	s.addNextHops()
+	s.changeOwner(owner, isOwner)
+	if isOwner {
+		claim = s.answerAsOwner()
 	} else {
-		word = s.follow(owner)
+		claim = s.answerAsBackup(owner)
 	}
-	s.entries = slices.DeleteFunc(s.entries, func(e entry) bool { return e.hold == None && e.word.isZero() })
-	return word
+	s.entries = slices.DeleteFunc(s.entries, func(e entry) bool { return e.hold == None && e.claim.isZero() })
+	return claim
 }
 
-// release forgets all that this speaker has found out about an address that no Service has. Other speakers may know of a new one already.
-func (s *settling) release() {
-	entries := slices.DeleteFunc(s.entries, func(e entry) bool { return e.word.isZero() })
+// release resets an address that no Service has. Claims stay: their senders may already know of a
+// new Service with this address.
+func (s *reconciler) release() {
+	entries := slices.DeleteFunc(s.entries, func(e entry) bool { return e.claim.isZero() })
 	for i := range entries {
-		entries[i] = entry{node: entries[i].node, word: entries[i].word, unread: true}
+		entries[i] = entry{node: entries[i].node, claim: entries[i].claim, unapplied: true}
 	}
-	*s.address = address{addr: s.addr, entries: entries, due: Never, listed: s.listed}
+	*s.address = address{addr: s.addr, entries: entries, due: Never, tracked: s.tracked}
 }
 
-// settleAt lets the address be settled again at a time, if that is still to come.
-func (s *settling) settleAt(t Time) {
+// requeueAt schedules the next reconciliation, unless the time has passed.
+func (s *reconciler) requeueAt(t Time) {
 	if s.now < t {
 		s.due = min(s.due, t)
 	}
 }
 
-// countWords makes holders of the nodes that say so. A node that has been unreachable may have kept its clients, whatever this one has sent.
-func (s *settling) countWords() {
+// applyClaims turns claims into holds. It does so again when a node becomes reachable: its clients
+// may have missed this node's bursts.
+func (s *reconciler) applyClaims() {
 	for _, e := range slices.Clone(s.entries) {
 		n := s.node(e.node)
-		ownsInVain := e.word.Gives == e.node && e.word.Hold == Certain && !n.Serves // see countGivenMACs
-		s.find(e.node).unread = e.unread && !n.Reachable && !e.word.Fails
-		s.find(e.node).away = !n.Reachable
-		if (e.unread || e.away) && n.Reachable && !ownsInVain {
-			s.raise(s.now, e.node, e.word.Hold)
+		failedOwner := e.claim.NextHop == e.node && e.claim.Hold == Certain && !n.Serves // see addNextHops
+		mustWait := !n.Reachable && !e.claim.CannotServe
+		s.find(e.node).unapplied = e.unapplied && mustWait
+		s.find(e.node).wasUnreachable = !n.Reachable
+		isDue := n.Reachable && (e.unapplied || e.wasUnreachable)
+		if isDue && !failedOwner {
+			s.raiseHold(s.now, e.node, e.claim.Hold)
 		}
 	}
 }
 
-func (s *settling) noteNewMACs() {
+func (s *reconciler) markFormerMACs() {
 	for i := range s.entries {
 		if e := &s.entries[i]; e.hold != None && s.node(e.node).NewMAC {
 			e.hold = FormerMAC
@@ -226,83 +228,86 @@ func (s *settling) noteNewMACs() {
 	}
 }
 
-// fails reports whether the clients of a holder have no service. If this speaker may have missed the reason, the holder's own word counts.
-func (s *settling) fails(e entry) bool {
+// cannotServe reports whether a holder's clients have no service. A stale speaker may not see the
+// reason, so it also trusts the holder's claim.
+func (s *reconciler) cannotServe(e entry) bool {
 	n := s.node(e.node)
-	saysSo := e.word.Fails && n.Speaks && s.node(s.table.self).Stale && !s.Pending
-	return e.hold == FormerMAC || !n.Serves || saysSo
+	claimsFailure := e.claim.CannotServe && n.SpeakerUp && s.node(s.table.self).Stale && !s.ProxyPending
+	return e.hold == FormerMAC || !n.Serves || claimsFailure
 }
 
-// believeOwners ends the holds that another owner does not count (rule 4). A node that can send a burst itself has no need to believe it.
-func (s *settling) believeOwners(leads bool) {
-	if leads && !s.Unheard && !s.Quiet {
+// applyHolderLists ends the holds that another owner does not list (rule 4). An owner that can send
+// a burst relies on that instead.
+func (s *reconciler) applyHolderLists(isOwner bool) {
+	if isOwner && !s.LinkSuspect && !s.Resyncing {
 		return
 	}
 	for i := range s.entries {
 		owner := &s.entries[i]
-		if owner.word.Gives == "" || !s.node(owner.node).Speaks {
+		if owner.claim.NextHop == "" || !s.node(owner.node).SpeakerUp {
 			continue
 		}
-		if len(owner.word.Holders) == 1 && owner.word.Hold == Certain { // all clients have its present MAC address
+		soleHolder := len(owner.claim.Holders) == 1 && owner.claim.Hold == Certain
+		if soleHolder { // all clients have its present MAC address
 			owner.hold = min(owner.hold, Certain)
 		}
 		for i, e := range s.entries {
-			if !slices.Contains(owner.word.Holders, e.node) && s.endsOnWordOf(owner.node, e, leads) {
+			if !slices.Contains(owner.claim.Holders, e.node) && s.ownerCanEnd(owner.node, e, isOwner) {
 				s.entries[i].hold = None
 			}
 		}
 	}
 }
 
-// endsOnWordOf reports whether a hold ends if an owner does not count it. Otherwise, the holder's own word has to end it.
-func (s *settling) endsOnWordOf(owner lb.NodeName, e entry, leads bool) bool {
+// ownerCanEnd reports whether an owner's list can end a hold. If not, the holder's claim has to.
+func (s *reconciler) ownerCanEnd(owner lb.NodeName, e entry, isOwner bool) bool {
 	if e.node == s.table.self {
-		gives := leads || s.table.said[s.addr].Gives != ""
-		return !gives && s.table.speakers[owner].read >= s.saidIn
+		claimsOwnership := isOwner || s.table.ownClaims[s.addr].NextHop != ""
+		return !claimsOwnership && s.table.speakers[owner].ack >= s.claimSeq
 	}
-	unconfirmed := s.node(e.node).Speaks && e.word.Hold == None
-	return e.node != s.Owner && (unconfirmed || s.fails(e))
+	unconfirmed := s.node(e.node).SpeakerUp && e.claim.Hold == None
+	return e.node != s.Owner && (unconfirmed || s.cannotServe(e))
 }
 
-// countGivenMACs makes holders of the nodes whose MAC addresses other speakers give out. One that cannot serve is left out, or two owners would
-// take the clients from each other without end. Its next word brings it back.
-func (s *settling) countGivenMACs() {
+// addNextHops makes holders of the next hops of other speakers. It skips a node that cannot serve
+// until its next claim, or two owners would take the clients from each other forever.
+func (s *reconciler) addNextHops() {
 	var buffer [4]lb.NodeName
-	given := append(buffer[:0], s.claimed)
-	s.claimed = ""
+	nextHops := append(buffer[:0], s.gratuitousFrom)
+	s.gratuitousFrom = ""
 	for _, e := range s.entries {
-		if e.word.Gives != "" && s.node(e.node).Speaks {
-			given = append(given, e.word.Gives)
+		if e.claim.NextHop != "" && s.node(e.node).SpeakerUp {
+			nextHops = append(nextHops, e.claim.NextHop)
 		}
 	}
-	for _, node := range given {
+	for _, node := range nextHops {
 		if node != "" && s.node(node).Serves {
-			s.raise(s.now, node, Certain)
+			s.raiseHold(s.now, node, Certain)
 		}
 	}
 }
 
-// changeOwner records the owner. It begins the overlap on the previous one, and tells a new one whom it succeeds.
-func (s *settling) changeOwner(owner lb.NodeName, leads bool) {
+// changeOwner records the owner, and starts this node's term or its overlap.
+func (s *reconciler) changeOwner(owner lb.NodeName, isOwner bool) {
 	self := s.table.self
-	if leads && s.table.said[s.addr].Gives == "" {
+	if isOwner && s.table.ownClaims[s.addr].NextHop == "" {
 		s.terms++
 	}
-	if leads && s.owner != self {
+	if isOwner && s.owner != self {
 		s.result.GainedFrom = s.predecessor()
 	}
-	if owner != self && s.table.said[s.addr].Gives != "" {
+	if owner != self && s.table.ownClaims[s.addr].NextHop != "" {
 		s.overlapEnds = s.now + overlapTime
 	}
 	s.owner = owner
 }
 
 // predecessor returns the other node that had the address last, or "".
-func (s *settling) predecessor() lb.NodeName {
+func (s *reconciler) predecessor() lb.NodeName {
 	last := s.owner
 	for _, e := range s.entries { // a new speaker has seen no owner itself
-		if s.node(e.node).Speaks {
-			last = cmp.Or(last, e.word.Gives)
+		if s.node(e.node).SpeakerUp {
+			last = cmp.Or(last, e.claim.NextHop)
 		}
 	}
 	last = cmp.Or(last, s.lastHolder())
@@ -312,10 +317,9 @@ func (s *settling) predecessor() lb.NodeName {
 	return last
 }
 
-// moveFront records the node that gets new clients.
-func (s *settling) moveFront(node lb.NodeName) {
-	if node != s.front {
-		s.front = node
-		s.moved = s.now
+func (s *reconciler) setActive(node lb.NodeName) {
+	if node != s.active {
+		s.active = node
+		s.drainStart = s.now
 	}
 }

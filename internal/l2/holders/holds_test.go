@@ -8,19 +8,19 @@ import (
 
 // Node b drains, and node c has owned the address while the speaker of node a restarted.
 func TestANewSpeakerTakesOverFromTheLastOwner(t *testing.T) {
-	says := func(w Word) *Statement {
-		return &Statement{Seq: 1, Words: []Words{{w, []netip.Addr{theAddress}}}}
+	says := func(w Claim) *ClaimSet {
+		return &ClaimSet{Seq: 1, Groups: []ClaimGroup{{w, []netip.Addr{theAddress}}}}
 	}
 	table := New("a", 0)
-	table.Hear(time.Hour, "c", says(Word{Hold: Certain, Gives: "c"}))
-	table.Hear(time.Hour, "b", says(Word{Hold: Certain}))
+	table.Receive(time.Hour, "c", says(Claim{Hold: Certain, NextHop: "c"}))
+	table.Receive(time.Hour, "b", says(Claim{Hold: Certain}))
 	table.Start(time.Hour)
-	s := &Situation{Exists: true, Owner: "a", Server: "a", Announces: true, DrainTime: drain}
+	s := &Situation{Exists: true, Owner: "a", Forwarder: "a", Announces: true, DrainTime: drain}
 	for _, name := range names {
-		s.Nodes = append(s.Nodes, Node{Name: name, Speaks: true, Reachable: true, Serves: true})
+		s.Nodes = append(s.Nodes, Node{Name: name, SpeakerUp: true, Reachable: true, Serves: true})
 	}
 	table.Due(time.Hour)
-	if r := table.Settle(time.Hour, theAddress, s); r.GainedFrom != "c" || r.Burst {
+	if r := table.Reconcile(time.Hour, theAddress, s); r.GainedFrom != "c" || r.Burst {
 		t.Errorf("got %+v, want a takeover from c without a burst", r)
 	}
 }

@@ -9,8 +9,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// The model is a cluster with one address, around the real Table of each node. The nodes rank by name. A speaker notices each change late, but
-// correctly. Messages take any time, and overtake each other. A step of its clock lets all short timers of one speaker expire.
+// The model is a cluster with one address, around the real Table of each node. The nodes rank by
+// name. A speaker notices each change late, but correctly. Messages take any time, and overtake
+// each other. A step of its clock lets all short timers of one speaker expire.
 
 const (
 	maxNodes = 3
@@ -51,16 +52,17 @@ func (c condition) reachable() bool  { return c.health < cutOff }
 func (c condition) serves() bool     { return c.health < unfit }
 func (c condition) talks() bool      { return c.hasSpeaker() && c.reachable() }
 
-// machine is a node. Its table is nil while it has no speaker, and is shared between states until one of them changes it.
+// machine is a node. Its table is nil while it has no speaker, and is shared between states until
+// one of them changes it.
 type machine struct {
 	condition
 	table *Table
 	now   Time
 	sees  [maxNodes]condition
-	// rejoins means that the node was cut off, and has not noticed all others again.
-	rejoins bool
-	// missedStart marks the nodes whose speakers have started while this node was cut off.
-	// The table still has the words of their predecessors.
+	// resyncing means that the node was cut off, and has not noticed all others again.
+	resyncing bool
+	// missedStart marks the nodes whose speakers have started while this node was cut off. The
+	// table still has the claims of their predecessors.
 	missedStart [maxNodes]bool
 }
 
@@ -68,7 +70,7 @@ type machine struct {
 type world struct {
 	*bounds
 	nodes    [maxNodes]machine
-	underWay [maxNodes][maxNodes][]*Statement
+	underWay [maxNodes][maxNodes][]*ClaimSet
 	// cached has a bit for each node whose MAC address some client has. Clients ask all the time.
 	cached uint8
 	// moves and faults count what has happened. "drained" means that a drain time has passed since then.
@@ -88,8 +90,8 @@ type bounds struct {
 	calmly bool
 	// maxStates is the number of states at which the search fails, so that it always ends.
 	maxStates int
-	// bug changes each statement on its way. It may be nil.
-	bug func(*Statement)
+	// bug changes each ClaimSet on its way. It may be nil.
+	bug func(*ClaimSet)
 }
 
 // newWorld returns a cluster whose speakers know each other, and whose address is new.
@@ -100,7 +102,7 @@ func newWorld(b *bounds) *world {
 		w.nodes[i].table.Start(time.Hour)
 		for j := range b.size {
 			if j != i {
-				w.nodes[i].table.Hear(time.Hour, names[j], &Statement{})
+				w.nodes[i].table.Receive(time.Hour, names[j], &ClaimSet{})
 			}
 		}
 		w.settle(i)
@@ -108,7 +110,7 @@ func newWorld(b *bounds) *world {
 	return w
 }
 
-// afterExchange lets the speakers exchange statements, as a change of another address would.
+// afterExchange lets the speakers exchange ClaimSets, as a change of another address would.
 func (w *world) afterExchange() *world {
 	for i := range w.size {
 		w.exchange(i)
@@ -125,15 +127,15 @@ func (w *world) edit(i int) *Table {
 	a := *t.all[theAddress]
 	a.entries = slices.Clone(a.entries)
 	t.all = map[netip.Addr]*address{theAddress: &a}
-	t.said = maps.Clone(t.said)
+	t.ownClaims = maps.Clone(t.ownClaims)
 	t.speakers = maps.Clone(t.speakers)
 	for name, s := range t.speakers {
 		t.speakers[name] = new(*s)
 	}
 	t.queue = nil
-	t.unsettled = nil
-	if a.listed {
-		t.unsettled = []*address{&a}
+	t.transitions = nil
+	if a.tracked {
+		t.transitions = []*address{&a}
 	}
 	w.nodes[i].table = &t
 	return &t
@@ -154,18 +156,18 @@ func (w *world) elect(i int) lb.NodeName {
 func (w *world) situation(i int) *Situation {
 	n := &w.nodes[i]
 	owner := w.elect(i)
-	s := &Situation{Exists: true, Owner: owner, Server: owner, Announces: owner == names[i], DrainTime: drain}
-	s.Unheard = n.health == cutOff || n.rejoins
-	s.Deaf = n.health == cutOff
-	s.Quiet = n.rejoins
+	s := &Situation{Exists: true, Owner: owner, Forwarder: owner, Announces: owner == names[i], DrainTime: drain}
+	s.LinkSuspect = n.health == cutOff || n.resyncing
+	s.Isolated = n.health == cutOff
+	s.Resyncing = n.resyncing
 	s.Nodes = make([]Node, 0, w.size)
 	for j, c := range n.sees[:w.size] {
 		if j == i && c.health == cutOff { // it cannot tell that from the failure of all others
 			c.health = working
 		}
-		d := Node{Name: names[j], Speaks: c.talks(), Reachable: c.reachable(), Serves: c.serves(), Stale: c.health == stale}
+		d := Node{Name: names[j], SpeakerUp: c.talks(), Reachable: c.reachable(), Serves: c.serves(), Stale: c.health == stale}
 		if c.health == restarting {
-			d.AbsentUntil = Never
+			d.StandInUntil = Never
 		}
 		s.Nodes = append(s.Nodes, d)
 	}
@@ -177,12 +179,12 @@ func (w *world) settle(i int) {
 	n := &w.nodes[i]
 	n.table.Queue(theAddress)
 	n.table.Due(n.now)
-	r := n.table.Settle(n.now, theAddress, w.situation(i))
+	r := n.table.Reconcile(n.now, theAddress, w.situation(i))
 	if r.Burst {
 		w.sendGratuitous(i)
 	}
 	w.askAll()
-	if n.table.MustTell(n.now) {
+	if n.table.MustSend(n.now) {
 		w.exchange(i)
 	}
 }
@@ -231,7 +233,7 @@ func (w *world) send(from, to int) {
 	}
 	s := w.statement(from, to)
 	waiting := w.underWay[from][to]
-	if last := len(waiting) - 1; last >= 0 && waiting[last].Seq == s.Seq && waiting[last].Read == s.Read {
+	if last := len(waiting) - 1; last >= 0 && waiting[last].Seq == s.Seq && waiting[last].Ack == s.Ack {
 		return
 	}
 	if len(waiting) == w.inFlight {
@@ -242,27 +244,27 @@ func (w *world) send(from, to int) {
 	}
 }
 
-// exchange is what a speaker does after each change of its words or its node.
+// exchange is what a speaker does after each change of its claims or its node.
 func (w *world) exchange(i int) {
 	for j := range w.size {
 		w.send(i, j)
 	}
 }
 
-func (w *world) isNews(s *Statement, from, to int) bool {
+func (w *world) isNews(s *ClaimSet, from, to int) bool {
 	if w.nodes[to].missedStart[from] {
 		return true
 	}
 	t := w.nodes[to].table
 	heard := t.speakers[names[from]]
-	confirmsHold := t.said[theAddress].Hold != None && s.Read == t.seq
-	return heard == nil || heard.seq != s.Seq || confirmsHold && heard.read != s.Read
+	confirmsHold := t.ownClaims[theAddress].Hold != None && s.Ack == t.seq
+	return heard == nil || heard.seq != s.Seq || confirmsHold && heard.ack != s.Ack
 }
 
-func (w *world) statement(from, to int) *Statement {
-	s := w.nodes[from].table.StatementFor(names[to])
+func (w *world) statement(from, to int) *ClaimSet {
+	s := w.nodes[from].table.ClaimsFor(names[to])
 	if w.nodes[to].health == restarting || w.nodes[to].health == dead {
-		s.Memory = w.nodes[from].table.Memory()
+		s.Snapshot = w.nodes[from].table.Snapshot()
 	}
 	if w.bug != nil {
 		w.bug(s)
@@ -270,24 +272,25 @@ func (w *world) statement(from, to int) *Statement {
 	return s
 }
 
-// hear passes a statement to a table that no other state shares. Each message names the run of its
-// speaker, so the receiver first forgets the previous speaker, as in package ownership.
-func (w *world) hear(from, to int, s *Statement) {
+// hear passes a ClaimSet to a table that no other state shares. Each message names the incarnation
+// of its speaker, so the receiver first forgets the previous speaker, as in package ownership.
+func (w *world) hear(from, to int, s *ClaimSet) {
 	n := &w.nodes[to]
 	if n.missedStart[from] {
 		n.missedStart[from] = false
 		n.table.Forget(names[from])
 	}
-	n.table.Hear(n.now, names[from], s)
+	n.table.Receive(n.now, names[from], s)
 }
 
-// deliver delivers a message, which gets an answer. The Table ignores those that it has overtaken, so they are dropped.
+// deliver delivers a message, which gets an answer. The Table ignores those that it has overtaken,
+// so they are dropped.
 func (w *world) deliver(from, to, position int) {
 	waiting := w.underWay[from][to]
 	w.underWay[from][to] = waiting[position+1:]
 	w.edit(to)
 	w.hear(from, to, waiting[position])
-	if seen := &w.nodes[to].sees[from]; seen.health == restarting { // the message has the report of the new speaker
+	if seen := &w.nodes[to].sees[from]; seen.health == restarting { // the new speaker's metadata
 		seen.health = working
 	}
 	w.settle(to)
@@ -307,7 +310,8 @@ func (w *world) toNotice(i, j int) condition {
 	return c
 }
 
-// notice updates what a speaker sees of a node. One that was unreachable counts again only with its statement.
+// notice updates what a speaker sees of a node. One that was unreachable counts again only with its
+// ClaimSet.
 func (w *world) notice(i, j int) {
 	n := &w.nodes[i]
 	w.edit(i)
@@ -336,7 +340,7 @@ func (w *world) change(i int, h health) {
 	}
 	n.health = h
 	n.sees[i].health = h
-	n.rejoins = before.health == cutOff
+	n.resyncing = before.health == cutOff
 	if !n.talks() {
 		for j := range w.size {
 			w.underWay[i][j] = nil
@@ -364,7 +368,7 @@ func (w *world) startSpeaker(i int) {
 			w.edit(j).Forget(names[i])
 			w.nodes[j].sees[i].health = restarting
 			w.settle(j)
-			n.table.Hear(n.now, names[j], w.statement(j, i))
+			n.table.Receive(n.now, names[j], w.statement(j, i))
 		}
 	}
 	n.health = working

@@ -49,10 +49,10 @@ func (w *world) reactions() (out []step) {
 				out = append(out, step{"$1 hears $2", i, j, func(w *world) { w.deliver(j, i, position) }})
 			}
 		}
-		if n.rejoins && noticedAll {
+		if n.resyncing && noticedAll {
 			out = append(out, step{"$1 has rejoined", i, i, func(w *world) { w.rejoin(i) }})
 		}
-		if min(n.table.tellAt, n.table.all[theAddress].due) <= n.now+tick {
+		if min(n.table.sendAt, n.table.all[theAddress].due) <= n.now+tick {
 			out = append(out, step{"time passes on $1", i, i, func(w *world) { w.advance(i, tick) }})
 		}
 	}
@@ -60,7 +60,7 @@ func (w *world) reactions() (out []step) {
 }
 
 func (w *world) rejoin(i int) {
-	w.nodes[i].rejoins = false
+	w.nodes[i].resyncing = false
 	w.advance(i, 0)
 	for j := range w.size { // the others repeat what has got no answer
 		w.send(i, j)
@@ -107,7 +107,8 @@ func (w *world) toggleDrain(i int) {
 	}
 }
 
-// count records an event. One that leaves no known node to own the address is a fault, even if it was planned.
+// count records an event. One that leaves no known node to own the address is a fault, even if it
+// was planned.
 func (w *world) count(planned bool) {
 	if planned && w.hasKnownCandidate() {
 		w.moves++
@@ -116,7 +117,8 @@ func (w *world) count(planned bool) {
 	}
 }
 
-// hasKnownCandidate reports whether some node may own the address, and no speaker is unaware that its speaker runs.
+// hasKnownCandidate reports whether some node may own the address, and no speaker is unaware that
+// its speaker runs.
 func (w *world) hasKnownCandidate() bool {
 	for i, n := range w.nodes[:w.size] {
 		isUnaware := func(other machine) bool { return other.hasSpeaker() && !other.sees[i].hasSpeaker() }
@@ -135,15 +137,16 @@ func (w *world) inject(i int, h health) {
 	}
 }
 
-// isRemembered reports whether the end of a speaker loses no knowledge. It does if no other one runs, or if one has missed a whole term of this
-// node as the owner, and its word is still on the way. Such a restart counts as a fault.
+// isRemembered reports whether the end of a speaker loses no knowledge. It does if no other one
+// runs, or if one has missed a whole term of this node as the owner, and its claim is still on the
+// way. Such a restart counts as a fault.
 func (w *world) isRemembered(i int) (remembered bool) {
 	for j, other := range w.nodes[:w.size] {
 		if j == i || other.table == nil {
 			continue
 		}
-		isOnTheWay := w.nodes[i].table.tellAt != Never || len(w.underWay[i][j]) > 0
-		if isOnTheWay && w.cached&(1<<i) != 0 && other.table.all[theAddress].of(names[i]).hold == None {
+		isOnTheWay := w.nodes[i].table.sendAt != Never || len(w.underWay[i][j]) > 0
+		if isOnTheWay && w.cached&(1<<i) != 0 && other.table.all[theAddress].entryOf(names[i]).hold == None {
 			return false
 		}
 		remembered = true
@@ -151,7 +154,8 @@ func (w *world) isRemembered(i int) (remembered bool) {
 	return remembered
 }
 
-// checkCalm returns what is wrong with a calm state, or "". A state is final if no drain is under way, either.
+// checkCalm returns what is wrong with a calm state, or "". A state is final if no drain is under
+// way, either.
 func (w *world) checkCalm(final bool) string {
 	owner := -1
 	for i := range w.size {
@@ -189,7 +193,8 @@ func (w *world) checkCalm(final bool) string {
 	return ""
 }
 
-// mustHaveOwner reports whether some node can be elected, and no stale view hides that. Advice covers that case, and is not in the model.
+// mustHaveOwner reports whether some node can be elected, and no stale view hides that. Advice
+// covers that case, and is not in the model.
 func (w *world) mustHaveOwner() (must bool) {
 	for _, n := range w.nodes[:w.size] {
 		for j, other := range w.nodes[:w.size] {
@@ -202,7 +207,8 @@ func (w *world) mustHaveOwner() (must bool) {
 	return must
 }
 
-// key is equal for states that behave alike. Of times, it has only whether they have passed, and of numbers, whether they are the latest.
+// key is equal for states that behave alike. Of times, it has only whether they have passed, and of
+// numbers, whether they are the latest.
 type key []byte
 
 func (k *key) flags(values ...bool) {
@@ -215,10 +221,10 @@ func (k *key) flags(values ...bool) {
 	}
 }
 
-func (k *key) word(w Word, nodes ...string) {
+func (k *key) claim(w Claim, nodes ...string) {
 	*k = append(*k, byte(w.Hold))
-	k.flags(w.Fails)
-	*k = append(*k, w.Gives...)
+	k.flags(w.CannotServe)
+	*k = append(*k, w.NextHop...)
 	for _, n := range w.Holders {
 		*k = append(*k, n...)
 	}
@@ -233,25 +239,25 @@ func (k *key) table(t *Table, now Time) {
 	for _, e := range a.entries {
 		if e.hold != None {
 			*k = append(append(*k, e.node...), byte(e.hold))
-			k.flags(e.elected)
+			k.flags(e.presumed)
 		}
 	}
 	for _, name := range names {
-		e := a.of(name)
-		k.word(e.word)
-		k.flags(e.unread && e.word.Hold != None, e.away && e.word.Hold != None)
+		e := a.entryOf(name)
+		k.claim(e.claim)
+		k.flags(e.unapplied && e.claim.Hold != None, e.wasUnreachable && e.claim.Hold != None)
 	}
-	k.word(t.said[theAddress], string(a.owner), string(a.front), string(a.yieldTo), string(a.answer.Absent))
-	k.flags(a.answer.Address.IsValid(), now < a.overlapEnds, t.tellAt != Never, a.due != Never, now >= a.moved+drain, a.burst.unfinished)
+	k.claim(t.ownClaims[theAddress], string(a.owner), string(a.active), string(a.yieldTo), string(a.answer.Absent))
+	k.flags(a.answer.Address.IsValid(), now < a.overlapEnds, t.sendAt != Never, a.due != Never, now >= a.drainStart+drain, a.burst.unfinished)
 	if a.burst.unfinished || now == a.burst.began {
-		*k = append(*k, a.burst.to...)
-		k.flags(a.burst.heard, now == a.burst.began)
+		*k = append(*k, a.burst.nextHop...)
+		k.flags(a.burst.linkWorked, now == a.burst.began)
 	}
 	*k = append(*k, byte(a.answer.Role))
 	k.flags(a.implied)
 }
 
-func (n machine) hasLastTerm(w Word) bool {
+func (n machine) hasLastTerm(w Claim) bool {
 	return w.Terms == 0 || w.Terms == n.table.all[theAddress].terms
 }
 
@@ -260,7 +266,7 @@ func (k *key) world(w *world) {
 	k.flags(w.drained && w.faults == 0)
 	for i, n := range w.nodes[:w.size] {
 		*k = append(*k, byte(n.health))
-		k.flags(n.drained, n.rejoins)
+		k.flags(n.drained, n.resyncing)
 		if n.table == nil {
 			continue
 		}
@@ -270,15 +276,15 @@ func (k *key) world(w *world) {
 			heard := n.table.speakers[names[j]]
 			k.flags(n.sees[j].drained, heard != nil, n.missedStart[j])
 			if heard != nil && other.table != nil {
-				k.flags(other.hasLastTerm(n.table.all[theAddress].of(names[j]).word))
-				k.flags(heard.seq == other.table.seq, heard.read == n.table.seq && n.table.said[theAddress].Hold != None)
-				k.flags(heard.read > n.table.seq) // the number was meant for the previous speaker
+				k.flags(other.hasLastTerm(n.table.all[theAddress].entryOf(names[j]).claim))
+				k.flags(heard.seq == other.table.seq, heard.ack == n.table.seq && n.table.ownClaims[theAddress].Hold != None)
+				k.flags(heard.ack > n.table.seq) // the number was meant for the previous speaker
 			}
 			for _, m := range w.underWay[j][i] {
-				k.flags(m.Seq == other.table.seq, m.Read == n.table.seq, m.Read > n.table.seq)
-				for _, group := range m.Words {
-					k.word(group.Word)
-					k.flags(other.hasLastTerm(group.Word), group.Terms == n.table.all[theAddress].of(names[j]).word.Terms)
+				k.flags(m.Seq == other.table.seq, m.Ack == n.table.seq, m.Ack > n.table.seq)
+				for _, group := range m.Groups {
+					k.claim(group.Claim)
+					k.flags(other.hasLastTerm(group.Claim), group.Terms == n.table.all[theAddress].entryOf(names[j]).claim.Terms)
 				}
 			}
 		}
@@ -295,7 +301,8 @@ type search struct {
 	t    *testing.T
 	seed maphash.Seed
 	key  key
-	// onPath has an entry for each state that has been found. It is true while the search is behind that state.
+	// onPath has an entry for each state that has been found. It is true while the search is behind
+	// that state.
 	onPath map[uint64]bool
 	path   []step
 }
@@ -391,8 +398,9 @@ func chosenBounds() []bounds {
 	)
 }
 
-// In each calm state, one node answers. No planned move breaks a connection. No client is stranded in a calm state after one fault. After any faults,
-// the speakers calm down, and the owner ends up sending gratuitous frames, so no client is stranded forever.
+// In each calm state, one node answers. No planned move breaks a connection. No client is stranded
+// in a calm state after one fault. After any faults, the speakers calm down, and the owner ends up
+// sending gratuitous frames, so no client is stranded forever.
 func TestAllReachableStates(t *testing.T) {
 	for _, b := range chosenBounds() {
 		t.Run(b.name(), func(t *testing.T) {
@@ -414,10 +422,10 @@ func TestTheSearchFailsAtItsLimit(t *testing.T) {
 }
 
 func TestTheSearchFindsPlantedBugs(t *testing.T) {
-	for name, bug := range map[string]func(*Statement){
-		"an owner claims to have read every word": func(s *Statement) { s.Read = math.MaxUint32 },
-		"an owner never says what it has read":    func(s *Statement) { s.Read = 0 },
-		"a new speaker is told of no holds":       func(s *Statement) { s.Memory = &Memory{} },
+	for name, bug := range map[string]func(*ClaimSet){
+		"an owner claims to have read every word": func(s *ClaimSet) { s.Ack = math.MaxUint32 },
+		"an owner never says what it has read":    func(s *ClaimSet) { s.Ack = 0 },
+		"a new speaker is told of no holds":       func(s *ClaimSet) { s.Snapshot = &Snapshot{} },
 	} {
 		b := bounds{size: 2, events: 2, inFlight: 1, maxStates: 450_000, bug: bug}
 		if _, violation := b.run(t); violation == "" || violation == tooManyStates {

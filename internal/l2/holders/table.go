@@ -9,37 +9,35 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// A change of the own words is told after tellDelay, so that the messages do not compete with the first frames of a failover. The delay grows
-// with the size of a statement.
-const tellDelay, tellDelayPerAddress = 200 * time.Millisecond, 100 * time.Microsecond
+// Changed claims wait for sendDelay, so that they do not compete with the first frames of a
+// failover. The delay grows with the number of claims.
+const sendDelay, sendDelayPerAddress = 200 * time.Millisecond, 100 * time.Microsecond
 
 // Table holds what one speaker knows about the holders of all addresses. It is not safe for concurrent use.
 type Table struct {
-	self lb.NodeName
-	// linkCheck is how long it takes to notice that a link does not work.
-	linkCheck time.Duration
-	started   bool
+	self           lb.NodeName
+	linkDetectTime time.Duration
+	started        bool
 
 	all map[netip.Addr]*address
-	// queue holds the addresses to settle. "unsettled" holds those that have another holder than their owner, or a deadline.
-	// "due" is the first deadline.
-	queue, unsettled []*address
-	due              Time
+	// queue holds the addresses to reconcile, and "transitions" those with a deadline or a holder
+	// besides the owner. "due" is the first deadline.
+	queue, transitions []*address
+	due                Time
 
 	speakers map[lb.NodeName]*speaker
-	// said holds the own words, and "seq" counts their changes. "words" is their form in the statement wordsIn.
-	said         map[netip.Addr]Word
-	seq, wordsIn uint32
-	words        []Words
-	// tellAt is the time at which the other speakers have to get a statement.
-	tellAt Time
+	// seq counts the changes of ownClaims. "groups" caches their wire format, as of groupsSeq.
+	ownClaims      map[netip.Addr]Claim
+	seq, groupsSeq uint32
+	groups         []ClaimGroup
+	sendAt         Time
 }
 
-// New returns the Table of a node. The argument linkCheck is how long it takes until [Situation.Unheard] shows a fault.
-func New(self lb.NodeName, linkCheck time.Duration) *Table {
+// New returns the Table of a node. [Situation.LinkSuspect] must show a fault within linkDetectTime.
+func New(self lb.NodeName, linkDetectTime time.Duration) *Table {
 	return &Table{
-		self: self, linkCheck: linkCheck, due: Never, tellAt: Never,
-		all: map[netip.Addr]*address{}, speakers: map[lb.NodeName]*speaker{}, said: map[netip.Addr]Word{},
+		self: self, linkDetectTime: linkDetectTime, due: Never, sendAt: Never,
+		all: map[netip.Addr]*address{}, speakers: map[lb.NodeName]*speaker{}, ownClaims: map[netip.Addr]Claim{},
 	}
 }
 
@@ -62,19 +60,19 @@ func (t *Table) enqueue(a *address) {
 // Queue has to be called if the Situation of an address may have changed.
 func (t *Table) Queue(addr netip.Addr) { t.enqueue(t.address(addr)) }
 
-// QueueUnsettled is enough instead of Queue for a change that leaves all owners and their links as they are.
-func (t *Table) QueueUnsettled() {
-	for _, a := range t.unsettled {
-		if a.unsettled {
+// QueueTransitions replaces Queue after a change that affects no owner and no owner's links.
+func (t *Table) QueueTransitions() {
+	for _, a := range t.transitions {
+		if a.inTransition {
 			t.enqueue(a)
 		}
 	}
 }
 
-// Assume lets a node count as a holder, although it has not said so.
+// Assume makes a node a holder without a claim.
 func (t *Table) Assume(now Time, addr netip.Addr, node lb.NodeName, hold Hold) {
 	a := t.address(addr)
-	a.raise(now, node, hold)
+	a.raiseHold(now, node, hold)
 	t.enqueue(a)
 }
 
@@ -86,10 +84,10 @@ func (t *Table) LastHolder(addr netip.Addr) lb.NodeName {
 	return ""
 }
 
-// HasHolder reports whether any node is known to hold an address, or says so.
+// HasHolder reports whether any node certainly holds an address, or claims to.
 func (t *Table) HasHolder(addr netip.Addr) bool {
 	a := t.all[addr]
-	return a != nil && slices.ContainsFunc(a.entries, func(e entry) bool { return max(e.hold, e.word.Hold) >= Certain })
+	return a != nil && slices.ContainsFunc(a.entries, func(e entry) bool { return max(e.hold, e.claim.Hold) >= Certain })
 }
 
 // Owners yields the addresses of all Services in any order, each with the node that answers for it, or "".
@@ -103,23 +101,24 @@ func (t *Table) Owners() iter.Seq2[netip.Addr, lb.NodeName] {
 	}
 }
 
-// Claim records a gratuitous frame that gives the MAC address of another node to the clients.
-func (t *Table) Claim(addr netip.Addr, node lb.NodeName) {
+// ReceiveGratuitous records a gratuitous frame with the MAC address of another node.
+func (t *Table) ReceiveGratuitous(addr netip.Addr, node lb.NodeName) {
 	if a := t.all[addr]; a != nil {
-		a.claimed = node
+		a.gratuitousFrom = node
 		t.enqueue(a)
 	}
 }
 
-// Due returns the addresses that have to be settled now, sorted. The caller has to settle all of them.
+// Due returns the addresses that have to be reconciled now, sorted. The caller has to reconcile all
+// of them.
 func (t *Table) Due(now Time) []netip.Addr {
-	t.unsettled = slices.DeleteFunc(t.unsettled, func(a *address) bool {
-		a.listed = a.unsettled
-		return !a.unsettled
+	t.transitions = slices.DeleteFunc(t.transitions, func(a *address) bool {
+		a.tracked = a.inTransition
+		return !a.inTransition
 	})
 	if now >= t.due {
 		t.due = Never
-		for _, a := range t.unsettled {
+		for _, a := range t.transitions {
 			if now >= a.due {
 				t.enqueue(a)
 			} else {
@@ -140,32 +139,32 @@ func (t *Table) Due(now Time) []netip.Addr {
 func (t *Table) Nodes(out []lb.NodeName, addr netip.Addr) []lb.NodeName {
 	a := t.all[addr]
 	for _, e := range a.entries {
-		out = append(out, e.node, e.word.Gives)
+		out = append(out, e.node, e.claim.NextHop)
 	}
-	return append(out, a.claimed, a.yieldTo)
+	return append(out, a.gratuitousFrom, a.yieldTo)
 }
 
-// Settle applies the rules to an address that is due.
-func (t *Table) Settle(now Time, addr netip.Addr, s *Situation) Result {
+// Reconcile applies the rules to an address that is due.
+func (t *Table) Reconcile(now Time, addr netip.Addr, s *Situation) Result {
 	a := t.all[addr]
 	a.queued = false
 	a.due = Never
 	before := a.answer
 	wasImplied := a.implied
 	isNew := len(a.entries) == 0
-	undisputed := (isNew || wasImplied) && a.claimed == ""
-	step := settling{table: t, address: a, Situation: s, now: now}
-	word := step.settle()
-	changed := t.say(a, word)
+	undisputed := (isNew || wasImplied) && a.gratuitousFrom == ""
+	step := reconciler{table: t, address: a, Situation: s, now: now}
+	claim := step.reconcile()
+	changed := t.setOwnClaim(a, claim)
 	a.implied = undisputed && a.isOwnedAlone()
 	if (changed || wasImplied) && !a.implied {
 		t.tellSoon(now)
 	}
 
-	a.unsettled = !a.isSettled()
-	if a.unsettled && !a.listed {
-		a.listed = true
-		t.unsettled = append(t.unsettled, a)
+	a.inTransition = !a.isStable()
+	if a.inTransition && !a.tracked {
+		a.tracked = true
+		t.transitions = append(t.transitions, a)
 	}
 	t.due = min(t.due, a.due)
 	if !s.Exists && len(a.entries) == 0 {
@@ -177,39 +176,39 @@ func (t *Table) Settle(now Time, addr netip.Addr, s *Situation) Result {
 	return step.result
 }
 
-// startsBurst reports whether package responder starts a burst for an announcement with the role [lb.Owner].
+// startsBurst reports whether package responder starts a burst for an [lb.Owner] announcement.
 func startsBurst(before, now lb.Announcement) bool {
 	wasOwner := before.Address.IsValid() && before.Role == lb.Owner
 	return !wasOwner || before.Absent != now.Absent || before.Bursts != now.Bursts
 }
 
-func (t *Table) say(a *address, word Word) (changed bool) {
-	if word.equal(t.said[a.addr]) {
+func (t *Table) setOwnClaim(a *address, claim Claim) (changed bool) {
+	if claim.equal(t.ownClaims[a.addr]) {
 		return false
 	}
-	t.said[a.addr] = word
-	if word.isZero() {
-		delete(t.said, a.addr)
+	t.ownClaims[a.addr] = claim
+	if claim.isZero() {
+		delete(t.ownClaims, a.addr)
 	}
 	t.seq++
-	a.saidIn = t.seq
+	a.claimSeq = t.seq
 	return true
 }
 
 func (t *Table) tellSoon(now Time) {
-	if t.tellAt == Never {
-		t.tellAt = now + tellDelay + time.Duration(len(t.said))*tellDelayPerAddress
+	if t.sendAt == Never {
+		t.sendAt = now + sendDelay + time.Duration(len(t.ownClaims))*sendDelayPerAddress
 	}
 }
 
-// MustTell reports whether all other speakers have to get a statement now. It does so once for each change.
-func (t *Table) MustTell(now Time) bool {
-	if now < t.tellAt {
+// MustSend reports whether all other speakers have to get a ClaimSet now. It does so once for each change.
+func (t *Table) MustSend(now Time) bool {
+	if now < t.sendAt {
 		return false
 	}
-	t.tellAt = Never
+	t.sendAt = Never
 	return true
 }
 
-// Next returns the time at which Due or MustTell has something to do.
-func (t *Table) Next() Time { return min(t.due, t.tellAt) }
+// Next returns the time at which Due or MustSend has something to do.
+func (t *Table) Next() Time { return min(t.due, t.sendAt) }

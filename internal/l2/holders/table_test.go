@@ -19,14 +19,14 @@ func TestOneGratuitousFrameLetsTwoFirstOwnersAgree(t *testing.T) {
 		for i := range 2 {
 			n := &w.nodes[i]
 			n.sees[1-i].health = unfit
-			n.table.Settle(n.now, theAddress, &Situation{})
-			n.table.MustTell(Never - 1)
+			n.table.Reconcile(n.now, theAddress, &Situation{})
+			n.table.MustSend(Never - 1)
 			w.settle(i)
 		}
 		if w.given(0) != 0 || w.given(1) != 1 {
 			t.Fatal("the test needs two owners")
 		}
-		w.nodes[receiver].table.Claim(theAddress, names[1-receiver])
+		w.nodes[receiver].table.ReceiveGratuitous(theAddress, names[1-receiver])
 		for turn := range 10 {
 			from := turn % 2
 			w.advance(from, tick)

@@ -6,7 +6,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Actions is what the caller of [Tracker.Finish] has to do, in the order of the fields. The caller may keep the elements of the slices, but not the slices.
+// Actions is what the caller of [Tracker.Finish] has to do, in the order of the fields. The caller
+// may keep the elements of the slices, but not the slices.
 type Actions struct {
 	// MACs replaces the known MAC addresses of the other nodes, unless it is nil.
 	MACs []lb.Neighbor
@@ -14,13 +15,13 @@ type Actions struct {
 	Refresh bool
 	// Pings need the event [Unsent] if they cannot be sent.
 	Pings []Target
-	// Probes are the speakers to ping over gossip.
-	Probes []Peer
+	// SpeakerProbes are the speakers to ping over gossip.
+	SpeakerProbes []Peer
 	// Publish is the new gossip metadata, unless it is nil.
-	Publish *Report
+	Publish *Metadata
 	Send    []Send
-	// Reunited means that this speaker has been out of touch with others, which may have acted in its place.
-	Reunited bool
+	// Reconnected means that a partition or pause has ended. Others may have acted for this speaker.
+	Reconnected bool
 	// Rejoin asks gossip to look for missing speakers now.
 	Rejoin bool
 	// Nodes replaces the addresses of the other nodes, unless it is nil. It asks for the event [Neighbors].
@@ -29,16 +30,15 @@ type Actions struct {
 	Notes []Note
 	// StatusChanged means that [Tracker.Status] has changed, apart from Pinged and the counters.
 	StatusChanged bool
-	// Resting means that all is well, and that this speaker would notice a failure that matters before gossip does. Each step sets it.
+	// Resting means that all is well, and that pings would detect a relevant failure before gossip.
 	Resting bool
 	// Next is the time of the next step, if no event comes earlier.
 	Next Time
 }
 
-// reset empties the actions, and keeps the memory of the slices.
 func (a *Actions) reset() {
 	clear(a.Send)
-	*a = Actions{Pings: a.Pings[:0], Probes: a.Probes[:0], Send: a.Send[:0], Notes: a.Notes[:0]}
+	*a = Actions{Pings: a.Pings[:0], SpeakerProbes: a.SpeakerProbes[:0], Send: a.Send[:0], Notes: a.Notes[:0]}
 }
 
 // NodeAddress is an address of another node.
@@ -66,7 +66,6 @@ func (t *Tracker) note(text string, node lb.NodeName, link string) {
 	t.out.Notes = append(t.out.Notes, Note{text, node, link})
 }
 
-// sendTo sends a notice to one speaker.
 func (t *Tracker) sendTo(n *node, notice Notice) {
 	t.out.Send = append(t.out.Send, Send{To: []Peer{n.Peer}, Notice: notice})
 }

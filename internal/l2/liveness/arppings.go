@@ -6,8 +6,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// On a link without addresses and without IPv6, pings are ARP frames, which switches may limit. So they are rare until one of them is missed.
-// The link of gossip still shows at once that a node has failed. Only the failure of a port takes longer to notice.
+// On an unnumbered link without IPv6, pings are ARP frames, which switches may rate-limit. So they
+// are throttled until one is missed. That delays only the detection of a failed port: the gossip
+// link still shows a failed node at once.
 
 // Unsent is a ping of the last step that was not sent. It must come in the next step.
 type Unsent Target
@@ -15,59 +16,58 @@ type Unsent Target
 func (e Unsent) apply(t *Tracker) {
 	t.eachLink(func(l *link) {
 		for _, p := range l.paths {
-			if p.asked && p.Target == Target(e) {
-				p.asked = false
+			if p.outstanding && p.Target == Target(e) {
+				p.outstanding = false
 				l.unsent = true
 			}
 		}
 	})
 }
 
-// usesARP reports whether the pings of a path are ARP frames.
 func (p *path) usesARP() bool { return p.MAC != lb.MAC{} }
 
-// stirTime is how long pings by ARP are frequent after a change. In that time, a link can count as cut off and a path as failed.
-const stirTime = cutOffTime + shakyTime
+// fastPingTime is long enough to detect a cut-off link and then a failed path.
+const fastPingTime = cutOffTime + debounceTime
 
-// stir has to be called when a path falls silent or answers again, or a link changes its state. Decisions compare the paths of all links, and need
-// fresh answers for that.
-func (t *Tracker) stir() { t.own.stirredUntil = t.now + stirTime }
+// startFastPings must follow each change in the state of a path or link. Decisions compare the
+// paths of all links, and need fresh replies.
+func (t *Tracker) startFastPings() { t.own.fastPingsUntil = t.now + fastPingTime }
 
-// stirFor is like stir for a path. It ignores a node that only drops some pings, because that may go on forever.
-func (t *Tracker) stirFor(p *path) {
+// startFastPingsFor ignores a node that only drops some pings, because that may go on forever.
+func (t *Tracker) startFastPingsFor(p *path) {
 	if !p.refuted {
-		t.stir()
+		t.startFastPings()
 	}
 }
 
-// rationsPings reports whether a link is at rest, as far as its pings by ARP go.
-func (t *Tracker) rationsPings(l *link) bool {
-	newlyQuiet := l.quietRounds > 0 && t.now < max(l.quietSince+stirTime, t.demand.LastBurstEnds)
-	if newlyQuiet || t.now < t.own.stirredUntil {
+// throttlesARP reports whether ARP pings on a link can be rare, because nothing is suspected.
+func (t *Tracker) throttlesARP(l *link) bool {
+	newlySilent := l.silentRounds > 0 && t.now < max(l.silentSince+fastPingTime, t.demand.LastBurstEnds)
+	if newlySilent || t.now < t.own.fastPingsUntil {
 		return false
 	}
 	return !slices.ContainsFunc(l.paths, func(p *path) bool {
-		if !p.usesARP() || !p.isTrusted() || !l.works() {
+		if !p.usesARP() || !p.canBeSuspected() || !l.works() {
 			return false
 		}
-		undecided := p.missed < decisive || t.now < p.silentSince+t.tolerance(p.node)+stirTime
-		return p.checks > 0 || p.missed > 0 && undecided
+		undecided := p.missed < failThreshold || t.now < p.silentSince+t.tolerance(p.node)+fastPingTime
+		return p.indirectPings > 0 || p.missed > 0 && undecided
 	})
 }
 
-// rationedPath returns the path that gets the next ping by ARP of a link at rest, or nil if it is too early. That is the path that has waited
-// longest. Every second time, paths that are watched or silent go first.
-func (t *Tracker) rationedPath(l *link) (chosen *path) {
-	if t.now < l.rationedAt+lb.ARPPingPause {
+// nextThrottledPath returns the path that has waited longest for an ARP ping, or nil if it is too
+// early. Every second time, watched or silent paths go first.
+func (t *Tracker) nextThrottledPath(l *link) (chosen *path) {
+	if t.now < l.throttledAt+lb.ARPPingPause {
 		return nil
 	}
-	preferred := func(p *path) bool { return l.rations%2 == 0 && (p.watched || p.missed > 0) && !p.node.dead }
+	preferred := func(p *path) bool { return l.throttledPings%2 == 0 && (p.watched || p.missed > 0) && !p.node.dead }
 	for _, p := range l.paths {
 		switch {
 		case !p.usesARP():
 		case chosen == nil, preferred(p) && !preferred(chosen):
 			chosen = p
-		case preferred(p) == preferred(chosen) && p.askedAt < chosen.askedAt:
+		case preferred(p) == preferred(chosen) && p.pingedAt < chosen.pingedAt:
 			chosen = p
 		}
 	}

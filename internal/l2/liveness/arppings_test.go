@@ -9,16 +9,17 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// plainLink returns a fixture whose nodes have a link eth1 without addresses and without IPv6, on which a pool is announced.
-func plainLink(t *testing.T) (*fixture, *link) {
+// unnumberedLink returns a fixture whose nodes have a link eth1 without addresses and without IPv6,
+// on which a pool is announced.
+func unnumberedLink(t *testing.T) (*fixture, *link) {
 	t.Helper()
 	events := []Event{Links{eth(0, "10.0.0.1/16"), eth(1)}}
 	for _, m := range []Member{member("b", "10.0.0.2/16"), member("c", "10.0.0.3/16")} {
-		m.Report.Networks = append(m.Report.Networks, plan.Networks([]lb.Link{eth(1)})...)
+		m.Metadata.Networks = append(m.Metadata.Networks, plan.Networks([]lb.Link{eth(1)})...)
 		events = append(events, m)
 	}
 	f := threeNodes(events...)
-	f.need.PlainLinks = []string{"eth1"}
+	f.need.UnnumberedLinks = []string{"eth1"}
 	for i, n := range f.peers {
 		n.details.Links = []Link{{Name: "eth1", MAC: lb.MAC{2, 1, byte(i)}}}
 	}
@@ -26,13 +27,14 @@ func plainLink(t *testing.T) (*fixture, *link) {
 	f.step(Links{eth(0, "10.0.0.1/16"), eth(1)})
 	f.pass(5 * time.Second)
 	l := f.own.links[1]
-	if len(l.paths) != 2 || !l.paths[0].usesARP() || !l.paths[0].known {
+	if len(l.paths) != 2 || !l.paths[0].usesARP() || !l.paths[0].everReplied {
 		t.Fatalf("the link has the paths %v", l.paths)
 	}
 	return f, l
 }
 
-// pingsByARP lets time pass. Pings by ARP become the events that "fate" returns, and all others are answered. It returns the number of the former.
+// pingsByARP lets time pass. Pings by ARP become the events that "fate" returns, and all others get
+// a reply. It returns the number of the former.
 func (f *fixture) pingsByARP(d time.Duration, fate func(Target) Event) (count int) {
 	for end := f.now + d; f.now < end; {
 		var events []Event
@@ -62,7 +64,7 @@ func TestPingsByARPAreRareAtRest(t *testing.T) {
 		return answer(to)
 	}
 	for name, fate := range map[string]func(Target) Event{"all answer": answer, "a port has failed": oneIsLost, "this node is cut off": lose} {
-		f, l := plainLink(t)
+		f, l := unnumberedLink(t)
 		f.pingsByARP(3*time.Second, fate)
 		if noticed := l.paths[0].failed || l.state == cutOff; noticed == (name == "all answer") {
 			t.Errorf("%s: a failure was noticed: %t", name, noticed)
@@ -74,7 +76,7 @@ func TestPingsByARPAreRareAtRest(t *testing.T) {
 }
 
 func TestAPingThatWasNotSentIsNotMissed(t *testing.T) {
-	f, l := plainLink(t)
+	f, l := unnumberedLink(t)
 	lost := false
 	f.pingsByARP(time.Minute, func(to Target) Event {
 		if lost {

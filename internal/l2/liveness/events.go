@@ -7,7 +7,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Event is a fact from outside. The Tracker keeps the slices of an event, except those of [Replies], so the caller must not change them afterwards.
+// Event is an input. The Tracker takes ownership of its slices, except those of [Replies].
 type Event interface{ apply(*Tracker) }
 
 // Cluster is what the Tracker has to know of the objects in Kubernetes.
@@ -19,7 +19,7 @@ type Cluster struct {
 	Tolerance time.Duration
 }
 
-// Links are all links of this node. A link on which the speaker cannot open its sockets must be marked as unusable.
+// Links are all links of this node. Those whose sockets cannot be opened must be marked unusable.
 type Links []lb.Link
 
 // NotForwarding lists the sysctls that turn the forwarding of packets off.
@@ -40,33 +40,33 @@ type Searched struct{}
 // Member is a speaker that gossip has found, or whose metadata has changed.
 type Member struct {
 	Peer
-	Report Report
+	Metadata Metadata
 }
 
 // Gone is a speaker that gossip has lost.
 type Gone struct {
 	Name lb.NodeName
-	// Silent estimates how long the speaker has not answered.
+	// Silent estimates how long the speaker has not replied.
 	Silent time.Duration
 }
 
 // Closed is a speaker that has closed a connection which it keeps open as long as it runs.
 type Closed lb.NodeName
 
-// Pong is a speaker that has answered a probe: see Actions.Probes.
+// Pong is a speaker that has replied to one of Actions.SpeakerProbes.
 type Pong lb.NodeName
 
-// Target is a receiver of pings. Its kernel answers.
+// Target is a receiver of pings. Its kernel replies.
 type Target struct {
 	// Link is the index of the link to use, or 0 to follow the routes.
 	Link int
 	Addr netip.Addr
-	// MAC is zero for an ICMP echo request. Otherwise, the ping is an ARP probe for Addr to this MAC address.
+	// MAC is the destination of an ARP probe for Addr, or zero for an ICMP echo request.
 	MAC lb.MAC
 }
 
-// Replies are the targets that have answered since the last step. The caller must pass all replies that have arrived, in every step.
-// The event is a pointer, so that the caller can reuse its memory.
+// Replies are the targets that have replied since the last step. The caller must pass all replies that
+// have arrived, in every step. The event is a pointer, so that the caller can reuse its memory.
 type Replies []Target
 
 // Neighbors is the kernel's neighbor table.

@@ -10,7 +10,8 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// The simulator checks how the speakers work together. The tests here cover what it does not vary: kinds of links, speakers of MetalLB, and costs.
+// The simulator checks how the speakers work together. The tests here cover what it does not vary:
+// kinds of links, speakers of MetalLB, and costs.
 
 // fixture runs the Tracker of node a. The nodes b and c have older speakers, which need no exchange.
 type fixture struct {
@@ -38,7 +39,7 @@ func eth(index int, addrs ...string) lb.Link {
 func member(name lb.NodeName, prefixes ...string) Member {
 	m := Member{Peer: Peer{name, netip.AddrPortFrom(netip.MustParsePrefix(prefixes[0]).Addr(), 7946)}}
 	for i, p := range prefixes {
-		m.Report.Networks = append(m.Report.Networks, plan.Networks([]lb.Link{eth(i, p)})...)
+		m.Metadata.Networks = append(m.Metadata.Networks, plan.Networks([]lb.Link{eth(i, p)})...)
 	}
 	return m
 }
@@ -51,7 +52,7 @@ var pool = Cluster{
 
 func newFixture(c Config, events ...Event) *fixture {
 	c.Self = Peer{"a", netip.MustParseAddrPort("10.0.0.1:7946")}
-	c.FirstReport = Report{Unusable: true, Run: 1}
+	c.FirstMetadata = Metadata{Unusable: true, Incarnation: 1}
 	c.RestartTime = 30 * time.Second
 	f := &fixture{Tracker: New(c), need: Demand{Pings: true}, pinged: map[Target]int{}}
 	f.now = time.Hour
@@ -86,7 +87,7 @@ func (f *fixture) step(events ...Event) {
 	for _, s := range a.Send {
 		f.sent = append(f.sent, s.Notice)
 	}
-	if a.Reunited {
+	if a.Reconnected {
 		f.reunions++
 	}
 }

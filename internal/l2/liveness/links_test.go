@@ -23,8 +23,8 @@ func TestALinkKeepsItsNetworkWhileItsAddressIsRenewed(t *testing.T) {
 			t.Errorf("networks %v, want %s", f.Status().Networks, step.want)
 		}
 	}
-	f.step(Notice{Check: ip("10.1.0.1"), From: "b"})
-	if !slices.Contains(f.sent, Notice{Works: ip("10.1.0.1")}) {
+	f.step(Notice{Suspect: ip("10.1.0.1"), From: "b"})
+	if !slices.Contains(f.sent, Notice{Refuted: ip("10.1.0.1")}) {
 		t.Error("the node lets another speaker believe that its link has failed")
 	}
 }
@@ -59,7 +59,7 @@ func TestANodeThatLosesTheLinkOfGossipBlamesNobody(t *testing.T) {
 	f.step(Gone{Name: "b"}, Gone{Name: "c"})
 	f.pass(2 * time.Minute)
 	for _, n := range f.View().Peers {
-		if !n.Speaks {
+		if !n.SpeakerUp {
 			t.Errorf("%s is no candidate, so this node takes its addresses", n.Name)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// These methods tell which node has a MAC address. They go by the facts of this moment, and need no update.
+// These methods read the current state, not the View, so they need no update.
 
 // Links returns the links of this node that are usable, or only lack a carrier.
 func (t *Tracker) Links() (links []lb.Link) {
@@ -18,8 +18,8 @@ func (t *Tracker) Links() (links []lb.Link) {
 	return links
 }
 
-// CanAsk reports whether a link works, and has a socket for the family of an address.
-func (t *Tracker) CanAsk(a netip.Addr, name string) bool {
+// CanResolve reports whether a link works, and has a socket for the family of an address.
+func (t *Tracker) CanResolve(a netip.Addr, name string) bool {
 	return slices.ContainsFunc(t.own.links, func(l *link) bool {
 		hasSocket := a.Is4() && l.ARP || a.Is6() && l.NDP
 		return l.Name == name && l.works() && hasSocket
@@ -44,7 +44,7 @@ func (t *Tracker) NeighborWith(mac lb.MAC) lb.NodeName {
 	return ""
 }
 
-// HasUnknownMAC reports whether some speaker may answer on a link of this node with a MAC address that is unknown here.
+// HasUnknownMAC reports whether a speaker may answer on a link with a MAC address unknown here.
 func (t *Tracker) HasUnknownMAC(name string) bool {
 	i := slices.IndexFunc(t.own.links, func(l *link) bool { return l.Name == name })
 	if i < 0 {
@@ -52,18 +52,17 @@ func (t *Tracker) HasUnknownMAC(name string) bool {
 	}
 	onThisLink := func(o lb.Neighbor) bool { return o.Link == t.own.links[i].Index }
 	return slices.ContainsFunc(t.peers, func(n *node) bool {
-		mayAnswer := t.alive(n) || n.standing.Forwards || n.gossipPath.answers()
+		mayAnswer := t.alive(n) || n.health.Forwards || n.gossipPath.replies()
 		return mayAnswer && n.details.Links == nil && !slices.ContainsFunc(n.neighbors, onThisLink)
 	})
 }
 
-// HasToldMACs reports whether the speaker of another node has told its MAC addresses, and would tell a change.
-func (t *Tracker) HasToldMACs(name lb.NodeName) bool {
+// PublishesMACs reports whether another speaker has sent its MAC addresses, and would send changes.
+func (t *Tracker) PublishesMACs(name lb.NodeName) bool {
 	n := t.peer(name)
-	return n != nil && n.details.Links != nil && n.standing.Speaks && n.member && n.gossipPath.answers()
+	return n != nil && n.details.Links != nil && n.health.SpeakerUp && n.member && n.gossipPath.replies()
 }
 
-// hasMAC reports whether a node is known to have a MAC address, from its speaker or from the neighbor table.
 func (n *node) hasMAC(mac lb.MAC) bool {
 	return slices.ContainsFunc(n.details.Links, func(l Link) bool { return l.MAC == mac }) ||
 		slices.Contains(n.details.Ports, mac) ||

@@ -14,43 +14,45 @@ import (
 // Speakers send these types as JSON. An older speaker is one that publishes no signs, like that of
 // MetalLB. It takes part in no exchange of States.
 
-// Report is the gossip metadata of a speaker. It lists the networks that a node serves, not the networks that it lacks. The list
-// therefore does not depend on the pools, and is already correct when a user adds a pool.
-type Report struct {
+// Metadata is what a speaker publishes in gossip. It lists the networks that a node serves, not
+// those that it lacks, so it is already correct when a user adds a pool.
+type Metadata struct {
 	Unusable bool `json:"unusable,omitempty"`
-	// Signs and Label mean nothing to this package, except that an older speaker has no signs.
+	// Signs (the results of health checks) and Label are opaque here. An older speaker has no signs.
 	Signs string `json:"signs,omitempty"`
 	// Networks is nil if the speaker is unusable, or its networks are unknown.
 	Networks []lb.Network `json:"networks,omitempty"`
 	Label    string       `json:"label,omitempty"`
-	// Run identifies the run of the speaker. Seq counts the changes of the Report and the Details in that run.
-	Run uint32 `json:"run,omitempty"`
-	Seq uint32 `json:"seq,omitempty"`
+	// Incarnation identifies the speaker process, and has no order. Seq counts the changes of its
+	// Metadata and Details.
+	Incarnation uint32 `json:"run,omitempty"`
+	Seq         uint32 `json:"seq,omitempty"`
 }
 
-// Notice is sent directly to other speakers. It has only one report or request.
+// Notice is sent directly to other speakers. It has only one of these subjects.
 type Notice struct {
 	// Leaving is a speaker that stops. Returns is true if it expects a new speaker to start on its node.
-	Leaving lb.NodeName `json:"leaving,omitempty"`
-	Returns bool        `json:"returns,omitempty"`
-	// Crashed is a speaker that has exited, although its node works. If Silent is set, the speaker has not answered for that time.
+	Leaving  lb.NodeName `json:"leaving,omitempty"`
+	Restarts bool        `json:"returns,omitempty"`
+	// Crashed is a speaker on a working node that has exited, or has hung for the time Silent.
 	Crashed lb.NodeName   `json:"crashed,omitempty"`
 	Silent  time.Duration `json:"silent,omitempty"`
-	// Check is an address of a node that does not answer the speaker From. Works is an address that does answer some speaker.
-	Check netip.Addr  `json:"check,omitzero"`
-	From  lb.NodeName `json:"from,omitempty"`
-	Works netip.Addr  `json:"works,omitzero"`
+	// Suspect is a node's address that does not reply to the speaker From, which asks for indirect
+	// pings. Refuted is an address that does reply to some speaker.
+	Suspect netip.Addr  `json:"check,omitzero"`
+	From    lb.NodeName `json:"from,omitempty"`
+	Refuted netip.Addr  `json:"works,omitzero"`
 }
 
 // State is what a speaker has to tell another speaker about its node.
 type State struct {
 	From lb.NodeName `json:"from"`
-	// Ask requests the receiver's State, unless it is 0. That State repeats the number in Answer.
-	Ask    uint32 `json:"ask,omitempty"`
-	Answer uint32 `json:"answer,omitempty"`
-	Report Report `json:"report"`
+	// Request asks for the receiver's State, unless it is 0. That State repeats the number in Ack.
+	Request  uint32   `json:"ask,omitempty"`
+	Ack      uint32   `json:"answer,omitempty"`
+	Metadata Metadata `json:"report"`
 	Details
-	// Broken lists the paths on which the receiver has stopped answering.
+	// Broken lists the paths on which the receiver has stopped replying.
 	Broken []LinkPair `json:"broken,omitempty"`
 }
 
@@ -82,13 +84,14 @@ type LinkPair struct {
 }
 
 const (
-	// maxReport is the size of memberlist's metadata.
-	maxReport = 512
+	// maxMetadata is the size of memberlist's metadata.
+	maxMetadata = 512
 	// maxLinks limits the links and networks in Details.
 	maxLinks = 64
 	// MaxTolerance is the longest time for which a node can ask the others to wait.
 	MaxTolerance = 30 * time.Second
-	// VirtualTolerance is the pause tolerance of a virtual machine. Snapshots and migrations pause it far more often than it dies.
+	// VirtualTolerance is the pause tolerance of a virtual machine. Snapshots and migrations pause
+	// it far more often than it dies.
 	VirtualTolerance = time.Second
 )
 
@@ -101,24 +104,24 @@ func ParseTolerance(text string) (time.Duration, error) {
 	return tolerance, nil
 }
 
-// ParseReport reads gossip metadata. It treats metadata in another format as empty.
-func ParseReport(text []byte) (r Report) {
-	if len(text) > maxReport || json.Unmarshal(text, &r) != nil {
-		return Report{}
+// ParseMetadata reads gossip metadata. It treats metadata in another format as empty.
+func ParseMetadata(text []byte) (r Metadata) {
+	if len(text) > maxMetadata || json.Unmarshal(text, &r) != nil {
+		return Metadata{}
 	}
 	if r.Signs == "" {
-		r.Run = 0
+		r.Incarnation = 0
 		r.Seq = 0
 	}
 	return r
 }
 
-// Check returns an error for a State that no speaker sends, or only an older one. The transport limits its size.
-func (s *State) Check() error {
-	if max(len(s.Report.Networks), len(s.Recovering), len(s.Lost), len(s.Links), len(s.Ports), len(s.Broken)) > maxLinks {
+// Validate rejects a State that is malformed or from an older speaker. The transport limits its size.
+func (s *State) Validate() error {
+	if max(len(s.Metadata.Networks), len(s.Recovering), len(s.Lost), len(s.Links), len(s.Ports), len(s.Broken)) > maxLinks {
 		return fmt.Errorf("state has more than %d links or networks", maxLinks)
 	}
-	if s.Report.Run == 0 || s.Report.Signs == "" || s.Tolerance < 0 || s.Tolerance > MaxTolerance {
+	if s.Metadata.Incarnation == 0 || s.Metadata.Signs == "" || s.Tolerance < 0 || s.Tolerance > MaxTolerance {
 		return errors.New("state has no run, no signs, or an invalid tolerance")
 	}
 	return nil
@@ -127,12 +130,12 @@ func (s *State) Check() error {
 func (n Notice) apply(t *Tracker) {
 	switch {
 	case n.Leaving != "":
-		t.left(n.Leaving, n.Returns)
+		t.left(n.Leaving, n.Restarts)
 	case n.Crashed != "":
 		t.stopped(t.peer(n.Crashed), min(max(n.Silent, 0), MaxTolerance))
-	case n.Check.IsValid():
-		t.check(n.Check, t.peer(n.From))
-	case n.Works.IsValid():
-		t.refute(n.Works)
+	case n.Suspect.IsValid():
+		t.pingIndirectly(n.Suspect, t.peer(n.From))
+	case n.Refuted.IsValid():
+		t.refute(n.Refuted)
 	}
 }

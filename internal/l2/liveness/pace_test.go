@@ -91,7 +91,7 @@ func TestALostPingDoesNotShortenTheTolerance(t *testing.T) {
 		f.pass(time.Millisecond)
 	}
 	f.silent = nil
-	f.pass(tolerantPause - 10*time.Millisecond)
+	f.pass(maxRestInterval - 10*time.Millisecond)
 	f.silent = append(f.silent, b)
 	f.pass(950 * time.Millisecond)
 	if f.out.Resting {
@@ -108,8 +108,8 @@ func TestASpeakerWithoutServicesNoticesWhatMatters(t *testing.T) {
 	f := threeNodes()
 	f.need = Demand{}
 	f.pass(time.Minute)
-	if f.own.wokeAt != 0 || f.stats != (Stats{}) {
-		t.Errorf("the rest counts as a sleep at %s, or as %+v", f.own.wokeAt, f.stats)
+	if f.own.resumedAt != 0 || f.stats != (Stats{}) {
+		t.Errorf("the rest counts as a sleep at %s, or as %+v", f.own.resumedAt, f.stats)
 	}
 	f.silent = append(f.silent, ip("10.0.0.2"))
 	f.step(Gone{Name: "b"})
@@ -117,9 +117,9 @@ func TestASpeakerWithoutServicesNoticesWhatMatters(t *testing.T) {
 	if !f.peer("b").dead {
 		t.Error("a node that gossip has lost is not checked")
 	}
-	f.now += aloneTime + unneededPause + time.Millisecond
+	f.now += isolationTime + idleInterval + time.Millisecond
 	f.step()
-	if f.own.wokeAt == 0 {
+	if f.own.resumedAt == 0 {
 		t.Error("the speaker has not noticed its sleep")
 	}
 }

@@ -9,9 +9,8 @@ import (
 )
 
 const (
-	// watchers is the number of nodes that ping a node regularly: the nodes before it by name. The second one covers for the first.
+	// watchers nodes, those before it by name, ping a node regularly. The second is a backup.
 	watchers = 2
-	// maxHosts limits the hosts that are pinged on a link.
 	maxHosts = 5
 )
 
@@ -20,27 +19,27 @@ type path struct {
 	Target
 	link *link
 	// node is nil for a host. "far" is the name of its link, or "" if that is unknown.
-	node *node
-	far  string
-	// id names the far end in messages.
+	node       *node
+	remoteLink string
+	// id names the remote end in messages.
 	id netip.Addr
 	// network is invalid if the two ends share no network.
 	network netip.Prefix
-	// routed means that the path crosses a router. Such a path leads to the gossip address of a node that shares no network with this node.
+	// routed: the path crosses a router, to the gossip address of a node with no shared network.
 	routed bool
-	// watched means that the path gets regular pings, and "second" that another node is the first watcher.
-	watched, second bool
+	// watched: the path gets regular pings. secondWatcher: another node is the first watcher.
+	watched, secondWatcher bool
 
-	silence
+	pingState
 }
 
-// connect finds the paths to all nodes and hosts. A path keeps its state if the addresses at its ends change.
-func (t *Tracker) connect() {
-	if !t.own.rewire && !slices.ContainsFunc(t.own.links, func(l *link) bool { return l.renews != 0 }) {
+// rebuildPaths finds the paths to all nodes and hosts. Their state survives a change of addresses.
+func (t *Tracker) rebuildPaths() {
+	if !t.own.pathsStale && !slices.ContainsFunc(t.own.links, func(l *link) bool { return l.renewalEnds != 0 }) {
 		return
 	}
-	t.own.rewire = false
-	t.round.hurry = true
+	t.own.pathsStale = false
+	t.round.immediate = true
 	for _, l := range t.own.links {
 		t.updateNetworks(l)
 	}
@@ -51,18 +50,18 @@ func (t *Tracker) connect() {
 	})
 	after := t.position(t.me.Name)
 	for i := range t.peers {
-		t.connectNode(t.peers[(after+i)%len(t.peers)])
+		t.addNodePaths(t.peers[(after+i)%len(t.peers)])
 	}
 	t.eachLink(func(l *link) {
-		t.connectHosts(l)
-		if !slices.ContainsFunc(l.paths, func(p *path) bool { return p.known }) && l.state != cutOff {
-			l.quietRounds = 0
+		t.addHostPaths(l)
+		if !slices.ContainsFunc(l.paths, func(p *path) bool { return p.everReplied }) && l.state != cutOff {
+			l.silentRounds = 0
 		}
 	})
 	t.listNodes()
 }
 
-// findGossipLink returns the link of the gossip address. A link stays the gossip link while its address is gone.
+// findGossipLink returns the link that has the gossip address, or had it last.
 func (t *Tracker) findGossipLink() *link {
 	for _, l := range slices.Backward(t.own.links) {
 		if slices.ContainsFunc(l.Addrs, func(p netip.Prefix) bool { return p.Addr() == t.me.Addr.Addr() }) {
@@ -72,11 +71,11 @@ func (t *Tracker) findGossipLink() *link {
 	if slices.Contains(t.own.links, t.own.gossip) {
 		return t.own.gossip
 	}
-	return t.own.routed
+	return t.own.tunnel
 }
 
-// connectNode finds the paths to a node. One of them leads to its gossip address.
-func (t *Tracker) connectNode(n *node) {
+// addNodePaths finds the paths to a node. One of them leads to its gossip address.
+func (t *Tracker) addNodePaths(n *node) {
 	old, oldGossip := n.paths, n.gossipPath
 	n.paths = nil
 	n.gossipPath = nil
@@ -85,23 +84,23 @@ func (t *Tracker) connectNode(n *node) {
 			if o.link != want.link { // a VPN may delete its link, and create it again
 				return o == oldGossip && o.Target == want.Target
 			}
-			return o.far == want.far || o.Target == want.Target
+			return o.remoteLink == want.remoteLink || o.Target == want.Target
 		}
 		var p *path
 		if i := slices.IndexFunc(old, same); i >= 0 {
 			p = old[i]
-			want.silence = p.silence
+			want.pingState = p.pingState
 			old = slices.Delete(old, i, i+1)
 		} else {
 			p = &path{}
 		}
 		*p = want
 		p.node = n
-		if p.missed < decisive && !p.failed && p.farEndIsLost() {
-			p.silence = silence{} // the node has reported the loss of its link, so the silence says nothing about this end
+		if p.missed < failThreshold && !p.failed && p.remoteLinkIsLost() {
+			p.pingState = pingState{} // the node has reported the fault, so it is not at this end
 		}
-		if slices.Contains(n.broken, LinkPair{p.far, p.link.Name}) {
-			p.known = true
+		if slices.Contains(n.broken, LinkPair{p.remoteLink, p.link.Name}) {
+			p.everReplied = true
 		}
 		n.paths = append(n.paths, p)
 		p.link.paths = append(p.link.paths, p)
@@ -114,9 +113,9 @@ func (t *Tracker) connectNode(n *node) {
 		if direct, found := l.directPath(n, networks); found {
 			add(direct)
 		}
-		for _, far := range n.details.Links {
-			if l.used && hasLink(networks, far.Name) && !lb.HasAddress(networks, far.Name) {
-				add(l.plainPath(n, far))
+		for _, remote := range n.details.Links {
+			if l.servesPool && hasLink(networks, remote.Name) && !lb.HasAddress(networks, remote.Name) {
+				add(l.unnumberedPath(n, remote))
 			}
 		}
 	}
@@ -124,59 +123,62 @@ func (t *Tracker) connectNode(n *node) {
 		a := n.Addr.Addr()
 		routed := path{Target: Target{Addr: a}, link: t.own.gossip, id: a, routed: true}
 		if i := slices.IndexFunc(networks, func(o lb.Network) bool { return o.Addr.Addr() == a }); i >= 0 {
-			routed.far = networks[i].Link
+			routed.remoteLink = networks[i].Link
 		}
 		add(routed)
 	}
 	n.broken = nil
 }
 
-// farEndIsLost reports whether the node of a path no longer lists the link at the far end.
-func (p *path) farEndIsLost() bool { return p.far != "" && !hasLink(p.node.networks, p.far) }
+func (p *path) remoteLinkIsLost() bool {
+	return p.remoteLink != "" && !hasLink(p.node.networks, p.remoteLink)
+}
 
-// directPath returns the path to a node that has an address in a network of the link. It prefers the gossip address, which is the only known
-// address of a MetalLB speaker.
+// directPath returns the path to a node that has an address in a network of the link. It prefers
+// the gossip address, which is the only known address of a MetalLB speaker.
 func (l *link) directPath(n *node, networks []lb.Network) (p path, found bool) {
 	for _, own := range l.networks {
 		if own.Addr.Bits() == 0 {
 			continue
 		}
 		a := netip.Addr{}
-		far := ""
+		remote := ""
 		if i := slices.IndexFunc(networks, func(o lb.Network) bool { return o.Addr.Masked() == own.Addr.Masked() }); i >= 0 {
 			a = networks[i].Addr.Addr()
-			far = networks[i].Link
+			remote = networks[i].Link
 		}
 		gossip := own.Contains(n.Addr.Addr())
 		if gossip {
 			a = n.Addr.Addr()
 		}
-		if a.IsValid() && a != own.Addr.Addr() && (!found || gossip) {
-			p = path{Target: Target{Addr: a}, link: l, far: far, id: a, network: own.Addr.Masked()}
+		isRemote := a.IsValid() && a != own.Addr.Addr()
+		if isRemote && (!found || gossip) {
+			p = path{Target: Target{Addr: a}, link: l, remoteLink: remote, id: a, network: own.Addr.Masked()}
 			found = true
 		}
 	}
 	return p, found
 }
 
-// plainPath returns a path between two links without addresses. Only an answer shows that the links are connected. If a link lacks IPv6, the ping is
-// an ARP probe for the node's gossip address: Linux answers it on any link, unless arp_ignore is set.
-func (l *link) plainPath(n *node, far Link) path {
+// unnumberedPath returns a path between two unnumbered links. Only a reply shows that they are
+// connected. Without IPv6, the ping is an ARP probe for the node's gossip address: Linux replies on
+// any link, unless arp_ignore is set.
+func (l *link) unnumberedPath(n *node, remote Link) path {
 	id := [16]byte{0: 0xfe, 1: 0x80}
-	copy(id[10:], far.MAC[:])
-	p := path{Target: Target{l.Index, n.Addr.Addr(), far.MAC}, link: l, far: far.Name, id: netip.AddrFrom16(id)}
-	if far.LinkLocal.IsValid() && l.LinkLocal().IsValid() {
-		p.Target = Target{Link: l.Index, Addr: far.LinkLocal}
+	copy(id[10:], remote.MAC[:])
+	p := path{Target: Target{l.Index, n.Addr.Addr(), remote.MAC}, link: l, remoteLink: remote.Name, id: netip.AddrFrom16(id)}
+	if remote.LinkLocal.IsValid() && l.LinkLocal().IsValid() {
+		p.Target = Target{Link: l.Index, Addr: remote.LinkLocal}
 	}
 	return p
 }
 
-// connectHosts adds paths to some hosts if the link leads to only one other node, or is blocked. With more nodes, hosts are not needed. They are
-// weaker evidence: a host may answer although this node is cut off from all clients.
-func (t *Tracker) connectHosts(l *link) {
+// addHostPaths adds some hosts, only if the link is blocked or leads to at most one node. They are
+// weaker evidence: a host may reply although this node is cut off from all clients.
+func (t *Tracker) addHostPaths(l *link) {
 	nodes := 0
 	for _, p := range l.paths {
-		if !p.node.dead && !p.farEndIsLost() {
+		if !p.node.dead && !p.remoteLinkIsLost() {
 			nodes++
 		}
 	}
@@ -184,20 +186,22 @@ func (t *Tracker) connectHosts(l *link) {
 	if t.config.Pings != NodesAndHosts || !needsHosts {
 		return
 	}
-	hosts := slices.DeleteFunc(l.hosts, func(p *path) bool { // the kernel forgets hosts while they cannot answer
-		return !l.contains(p.Addr) || !l.unheard && !slices.Contains(t.own.hosts, p.Addr)
+	hosts := slices.DeleteFunc(l.hosts, func(p *path) bool { // the kernel forgets unreachable hosts
+		return !l.contains(p.Addr) || !l.suspect && !slices.Contains(t.own.hosts, p.Addr)
 	})
 	for _, a := range t.own.hosts {
 		same := func(p *path) bool { return p.Addr == a }
-		if len(hosts) < maxHosts && l.contains(a) && !slices.ContainsFunc(hosts, same) && !slices.ContainsFunc(l.paths, same) {
+		hasPath := func() bool { return slices.ContainsFunc(hosts, same) || slices.ContainsFunc(l.paths, same) }
+		if len(hosts) < maxHosts && l.contains(a) && !hasPath() {
 			hosts = append(hosts, &path{Target: Target{Addr: a}, link: l})
 		}
 	}
 	l.paths = append(l.paths, hosts...)
 }
 
-// chooseWatched marks the paths that get regular pings. They lead to the next nodes by name, and to nodes whose speaker is gone for a moment.
-// A node with a MetalLB speaker does not count as one of the next nodes, because it watches nobody.
+// chooseWatched marks the paths that get regular pings. They lead to the next nodes by name, and to
+// nodes whose speaker is gone for a moment. A node with a MetalLB speaker does not count as one of
+// the next nodes, because it watches nobody.
 func (l *link) chooseWatched(now Time) {
 	direct, routed := watchers, watchers
 	for _, p := range l.paths {
@@ -206,17 +210,17 @@ func (l *link) chooseWatched(now Time) {
 			left = &routed
 		}
 		n := p.node
-		p.second = *left < watchers
+		p.secondWatcher = *left < watchers
 		switch {
 		case n == nil:
 			p.watched = false
 		case p == n.gossipPath && n.reportNeedsPings(now):
 			p.watched = true
-		case n.dead, !p.known && p.Link != 0:
+		case n.dead, !p.everReplied && p.Link != 0:
 			p.watched = false
-		case !n.standing.Speaks:
-			neverSeen := !p.known && n.absentSince == n.listed
-			p.watched = n.absentSince == 0 || n.standing.Forwards || neverSeen
+		case !n.health.SpeakerUp:
+			neverSeen := !p.everReplied && n.absentSince == n.podSeenAt
+			p.watched = n.absentSince == 0 || n.health.Forwards || neverSeen
 		default:
 			p.watched = *left > 0
 			if n.networks != nil {
@@ -226,14 +230,14 @@ func (l *link) chooseWatched(now Time) {
 	}
 }
 
-// KnowsMAC reports whether this node can give the MAC address of a node to the clients of an address. On a link without addresses, only that
-// node's speaker can have told it.
+// KnowsMAC reports whether this node can give the MAC address of a node to the clients of an
+// address. On an unnumbered link, only that node's speaker can have told it.
 func (t *Tracker) KnowsMAC(name lb.NodeName, a netip.Addr) bool {
 	n := t.peer(name)
 	if n == nil || slices.ContainsFunc(t.own.links, func(l *link) bool { return l.contains(a) }) {
 		return true
 	}
-	return !slices.ContainsFunc(t.own.links, func(l *link) bool { return l.used }) || n.details.Links != nil
+	return !slices.ContainsFunc(t.own.links, func(l *link) bool { return l.servesPool }) || n.details.Links != nil
 }
 
 func hasLink(networks []lb.Network, link string) bool {
@@ -242,7 +246,7 @@ func hasLink(networks []lb.Network, link string) bool {
 
 func (e Neighbors) apply(t *Tracker) {
 	for _, found := range e.Nodes {
-		if n := t.peer(found.Node); n != nil { // old entries stay, because the kernel forgets its neighbors while a link is down
+		if n := t.peer(found.Node); n != nil { // keep old entries: a link that is down loses its neighbors
 			n.neighbors = append(slices.DeleteFunc(n.neighbors, func(o lb.Neighbor) bool { return o.Link == found.Link }), found)
 		}
 	}
@@ -251,26 +255,26 @@ func (e Neighbors) apply(t *Tracker) {
 	}
 	t.own.hosts = e.Hosts
 	t.own.gateways = e.Gateways
-	t.own.rewire = true
+	t.own.pathsStale = true
 	t.changed = true
 }
 
 // needsLookup reports whether clients may get the MAC address of a node whose speaker could not
 // tell a change of it. With the old one, they would have no service while that speaker is away.
-func (n *node) needsLookup() bool { return n.outOfTouch && n.standing.Forwards && !n.standing.Speaks }
+func (n *node) needsLookup() bool { return n.macsStale && n.health.Forwards && !n.health.SpeakerUp }
 
-// listNodes passes on the addresses and MAC addresses of the other nodes, if they have changed. A speaker tells its MAC addresses itself. For other
-// nodes, they come from the neighbor table.
+// listNodes passes on the addresses and MAC addresses of the other nodes, if they have changed. A
+// speaker tells its MAC addresses itself. For other nodes, they come from the neighbor table.
 func (t *Tracker) listNodes() {
 	macs := make([]lb.Neighbor, 0, len(t.own.macs))
 	nodes := make([]NodeAddress, 0, len(t.own.nodes))
 	for _, n := range t.peers {
 		first := len(macs)
 		for _, p := range n.paths {
-			i := slices.IndexFunc(n.details.Links, func(l Link) bool { return l.Name == p.far })
+			i := slices.IndexFunc(n.details.Links, func(l Link) bool { return l.Name == p.remoteLink })
 			isOnLink := func(o lb.Neighbor) bool { return o.Link == p.link.Index }
 			tableKnowsBetter := n.needsLookup() && slices.ContainsFunc(n.neighbors, isOnLink)
-			isDirect := !p.routed && (p.known || p.filtered || p.network.IsValid())
+			isDirect := !p.routed && (p.everReplied || p.filtered || p.network.IsValid())
 			if i >= 0 && isDirect && !tableKnowsBetter {
 				macs = append(macs, lb.Neighbor{Node: n.Name, Link: p.link.Index, MAC: n.details.Links[i].MAC[:]})
 			}

@@ -7,110 +7,106 @@ import (
 	"time"
 )
 
-// Pings go out in rounds. A round lasts a tenth of the interval. While all nodes answer, the next round begins after the pause of pace.go. If a node
-// does not answer, the rounds follow each other without a pause, and all other speakers are asked to ping the node, too. Each speaker decides for
-// itself. If one of them gets an answer, only some paths are broken, and the others leave the decision to gossip.
+// Pings go out in rounds, which last a tenth of the interval. While all nodes reply, pace.go spaces
+// the rounds. After a miss, they run back to back, and the other speakers are asked to ping the
+// suspect, too (indirect pings). Each speaker decides for itself. A reply to any of them refutes
+// the suspicion: only some paths are broken, and gossip decides.
 //
-// Failures are counted in rounds, so a process that gets no CPU time blames nobody. A path that has never answered cannot fail, because a
-// firewall may drop the pings.
+// Failures are counted in rounds, so a process that gets no CPU time blames nobody. A path that has
+// never replied cannot fail, because a firewall may drop the pings.
 
 const (
-	// decisive is the number of unanswered pings in a row that a failure needs. With 10% packet loss, a working node misses that many once in ten
-	// million checks.
-	decisive = 10
-	// quietPings is the number of unanswered pings in a row after which a path or a link no longer counts as answering.
-	quietPings = 3
-	// fewPeers is the largest number of other nodes that gets repeated requests for a check.
+	// failThreshold misses in a row are a failure. With 10% packet loss, a working node misses that
+	// many once in ten million suspicions.
+	failThreshold = 10
+	// silentThreshold misses in a row make a path or a link silent.
+	silentThreshold = 3
+	// fewPeers is the largest number of other nodes to which a suspicion is repeated.
 	fewPeers = 3
-	// spotCheck is the number of rounds between two pings to nodes that this speaker does not watch. A node and its watchers may fail together.
-	spotCheck = 5
-	// slowInterval is used if Config has no interval. hostInterval is the time between two pings to a host while nodes answer.
+	// Every sampleEvery rounds, one more path gets a ping: a node and its watchers may fail together.
+	sampleEvery = 5
+	// slowInterval is used if Config has no interval. hostInterval is the time between two pings to
+	// a host while nodes reply.
 	slowInterval = 100 * time.Millisecond
 	hostInterval = 5 * time.Second
-	// shakyTime is the shortest silence that counts as a failure where short gaps are normal or unclear: in a network of two nodes, across a
-	// router, and on a bond, which needs 100 ms to replace a port.
-	shakyTime = 240 * time.Millisecond
-	// tunnelDelay is how long the program of a tunnel may hold back all answers on a busy node. A
-	// tunnel that has failed here must be quiet well before its paths fail.
-	tunnelDelay = shakyTime / 2
-	// aloneTime replaces the verdict of gossip if gossip does not work and no other node answers.
-	aloneTime = 2 * time.Second
-	// filteredTime is how long gossip may take to notice a failure. If gossip still lists a silent node after that time, a firewall drops the pings.
+	// debounceTime is the shortest silence that counts as a failure where short gaps are normal or unclear:
+	// in a network of two nodes, across a router, and on a bond, which needs 100 ms to replace a port.
+	debounceTime = 240 * time.Millisecond
+	// tunnelDelay is how long a VPN daemon on a busy node may delay all replies. It is well below
+	// debounceTime, so that a local failure of the tunnel shows before other nodes are blamed.
+	tunnelDelay = debounceTime / 2
+	// isolationTime is the timeout of a path if gossip does not work and no other node replies.
+	isolationTime = 2 * time.Second
+	// filteredTime is how long gossip may take to detect a failure. If it lists a silent node for
+	// longer, a firewall drops the pings.
 	filteredTime = 6 * time.Second
-	// returnTime is how long a failed path must answer before it counts again, unless the speaker at its end sends its State.
-	returnTime = 3 * time.Second
+	// holdDownTime is how long a failed path must reply to be restored, unless a State comes first.
+	holdDownTime = 3 * time.Second
 )
 
-// round is the state of the ping rounds.
 type round struct {
 	count int
 	began Time
 	open  bool
 	// next is the time at which the round ends, or the next one begins.
 	next Time
-	// hurry means that the next round follows without a pause.
-	hurry bool
+	// immediate: the next round follows at once.
+	immediate bool
 }
 
-// silence is what the pings on a path have shown.
-type silence struct {
-	// known means that the path has answered at some time. "tried" means that it has had a ping.
-	known, tried bool
-	// filtered means that the path was known until a firewall began to drop the pings to its node.
+// pingState is what the pings on a path have shown.
+type pingState struct {
+	everReplied, everPinged bool
+	// filtered: the path replied until a firewall began to drop the pings to its node.
 	filtered bool
-	// asked means that the ping of this round has no answer yet.
-	asked bool
-	// missed counts the unanswered pings in a row. silentSince is the time of the first.
+	// outstanding means that the ping of this round has no reply yet.
+	outstanding bool
+	// missed counts the missed pings in a row. silentSince is the time of the first.
 	missed      int
 	silentSince Time
-	askedAt     Time
+	pingedAt    Time
 
-	// checks is the number of rounds that are left for the check of a suspected path. askers are the speakers that wait for the result.
-	checks int
-	askers []*node
-	// alerted is the last time that any speaker asked for a check. "reported" means that this speaker did. "refuted" means that another
-	// speaker gets answers, since refutedAt.
-	alerted           Time
-	reported, refuted bool
-	refutedAt         Time
-	// covered means that nobody was asked about this path, because the gossip path to its node was
+	// indirectPings is the number of pings left for a suspicion. The requesters await the result.
+	indirectPings int
+	requesters    []*node
+	// suspectedAt is when any speaker last raised a suspicion. suspectedHere: this speaker did.
+	// refuted: another speaker gets replies.
+	suspectedAt            Time
+	suspectedHere, refuted bool
+	refutedAt              Time
+	// covered: no suspicion was raised for this path, because the gossip path to its node was
 	// refuted. When that ends, one more lost ping must not fail this path: its node may work.
 	covered bool
 	reliability
 
 	failed bool
-	// failedAt is the time of the failure, and returnedAt the time of the first answer after it.
+	// failedAt is the time of the failure, and returnedAt the time of the first reply after it.
 	failedAt, returnedAt Time
 }
 
-// answers reports whether a path works right now.
-func (p *path) answers() bool {
-	if p == nil || !p.known {
+func (p *path) replies() bool {
+	if p == nil || !p.everReplied {
 		return false
 	}
-	return p.missed < quietPings && p.link.works() && !p.broken()
+	return p.missed < silentThreshold && p.link.works() && !p.stillDown()
 }
 
-// broken reports whether a path has failed, and has not answered since.
-func (p *path) broken() bool { return p.failed && p.returnedAt == 0 }
+// stillDown reports whether a path has failed, and has not replied since.
+func (p *path) stillDown() bool { return p.failed && p.returnedAt == 0 }
 
-// canFail reports whether a path has answered at some time, and has not failed yet.
-func (p *path) canFail() bool { return p.known && !p.failed }
+func (p *path) canFail() bool { return p.everReplied && !p.failed }
 
-// isTrusted reports whether missing answers on a path would make its node a suspect.
-func (p *path) isTrusted() bool { return p.canFail() && !p.refuted }
+func (p *path) canBeSuspected() bool { return p.canFail() && !p.refuted }
 
 func (t *Tracker) interval() time.Duration { return cmp.Or(t.config.Interval, slowInterval) }
 
-// eachLink calls a function for each link that can have paths.
 func (t *Tracker) eachLink(do func(*link)) {
 	for _, l := range t.own.links {
 		do(l)
 	}
-	do(t.own.routed)
+	do(t.own.tunnel)
 }
 
-// beginRound sends the pings and probes of the next round, if that is due.
 func (t *Tracker) beginRound() {
 	r := &t.round
 	switch {
@@ -118,97 +114,96 @@ func (t *Tracker) beginRound() {
 		r.open = false
 		r.next = Never
 		return
-	case r.open || t.now < r.next && !r.hurry:
+	case r.open || t.now < r.next && !r.immediate:
 		return
 	}
-	if t.now-aloneTime > r.next { // this process has not run, so gossip has not had its time, either
-		t.eachLink(func(l *link) { l.restartClocks() })
+	if t.now-isolationTime > r.next { // this process was paused, and its gossip with it
+		t.eachLink(func(l *link) { l.resetTimers() })
 	}
-	*r = round{count: r.count + 1, began: t.now, open: true, next: t.now + t.interval()/decisive}
-	troubled := false
+	*r = round{count: r.count + 1, began: t.now, open: true, next: t.now + t.interval()/failThreshold}
+	anyLinkSilent := false
 	t.eachLink(func(l *link) {
-		if l.state != down && l.quietRounds > 0 {
-			troubled = true
+		if l.state != down && l.silentRounds > 0 {
+			anyLinkSilent = true
 		}
 	})
-	t.eachLink(func(l *link) { t.ping(l, troubled) })
+	t.eachLink(func(l *link) { t.ping(l, anyLinkSilent) })
 	t.probeSpeakers()
-	if t.pace.resting && !t.awaitsAnswer() {
+	if t.pace.resting && !t.awaitsReply() {
 		r.open = false
-		r.next = t.now + t.pace.pause
+		r.next = t.now + t.pace.interval
 	}
 }
 
-func (l *link) restartClocks() {
+func (l *link) resetTimers() {
 	for _, p := range l.paths {
 		p.silentSince = 0
 	}
 }
 
-// ping pings the paths of a link that are due. While some link is quiet, all nodes get pings on all links, to show where the fault is.
-func (t *Tracker) ping(l *link, troubled bool) {
-	l.answered = false
+// ping sends a link's due pings. While any link is silent, all nodes get some, to locate the fault.
+func (t *Tracker) ping(l *link, anyLinkSilent bool) {
+	l.replied = false
 	if l.state == down || len(l.paths) == 0 {
 		return
 	}
-	suspects := slices.ContainsFunc(l.paths, func(p *path) bool { return p.node != nil && p.isTrusted() && p.missed > 0 })
+	suspects := slices.ContainsFunc(l.paths, func(p *path) bool { return p.node != nil && p.canBeSuspected() && p.missed > 0 })
 	awaitsReturn := t.awaitsReturn(l)
-	var turn *path
-	if suspects || t.round.count%spotCheck == 0 { // while a node is suspected, the answer of another node shows that this link works
-		l.turn = (l.turn + 1) % len(l.paths)
-		turn = l.paths[l.turn]
+	var sample *path
+	if suspects || t.round.count%sampleEvery == 0 { // another node's reply shows that this link works
+		l.sampleIndex = (l.sampleIndex + 1) % len(l.paths)
+		sample = l.paths[l.sampleIndex]
 	}
-	rations := t.rationsPings(l)
-	var rationed *path
-	if rations {
-		rationed = t.rationedPath(l)
+	throttles := t.throttlesARP(l)
+	var nextARP *path
+	if throttles {
+		nextARP = t.nextThrottledPath(l)
 	}
-	if rationed != nil {
-		l.rationedAt = t.now
-		l.rations++
+	if nextARP != nil {
+		l.throttledAt = t.now
+		l.throttledPings++
 	}
 	for _, p := range l.paths {
 		var due bool
 		switch {
-		case !p.tried:
+		case !p.everPinged:
 			due = true
-		case t.pace.unneeded:
-		case rations && p.usesARP():
-			due = p == rationed
+		case t.pace.idle:
+		case throttles && p.usesARP():
+			due = p == nextARP
 		case l.state == blocked:
 			due = true
 		case p.node == nil:
 			due = t.hostIsDue(p, suspects)
 		default:
 			mayReturn := awaitsReturn && p.failed
-			regular := p.needsEveryRound() && !t.spares(p)
-			due = troubled || p == turn || regular || mayReturn
+			regular := p.needsEveryRound() && !t.skipsPing(p)
+			due = anyLinkSilent || p == sample || regular || mayReturn
 		}
 		if due {
-			p.tried = true
-			p.asked = true
-			p.askedAt = t.now
+			p.everPinged = true
+			p.outstanding = true
+			p.pingedAt = t.now
 			t.out.Pings = append(t.out.Pings, p.Target)
 		}
 	}
 }
 
-// needsEveryRound reports whether the path to a node is watched, is being checked, or has missed its last ping.
 func (p *path) needsEveryRound() bool {
-	return p.watched || p.checks > 0 || p.missed > 0 && !p.node.dead
+	return p.watched || p.indirectPings > 0 || p.missed > 0 && !p.node.dead
 }
 
-// hostIsDue reports whether a host gets a ping. Pings are rare, unless the answer of the host would show that the link works.
+// hostIsDue keeps pings to a host rare, unless its reply would show that the link works.
 func (t *Tracker) hostIsDue(p *path, nodeIsSuspected bool) bool {
 	l := p.link
-	fallsQuiet := l.quietRounds > 0 && !l.quiet()
+	fallsSilent := l.silentRounds > 0 && !l.silent()
 	switch {
-	case p.known && (nodeIsSuspected || fallsQuiet):
+	case p.everReplied && (nodeIsSuspected || fallsSilent):
 		return true
-	case p.known && l.quiet():
-		return t.now >= p.askedAt+hostInterval/5
+	case p.everReplied && l.silent():
+		return t.now >= p.pingedAt+hostInterval/5
 	}
-	return t.now >= p.askedAt+hostInterval
+	return t.now >= p.pingedAt+hostInterval
 }
 
 func (replies *Replies) apply(t *Tracker) {
@@ -216,85 +211,85 @@ func (replies *Replies) apply(t *Tracker) {
 		t.eachLink(func(l *link) {
 			for _, p := range l.paths {
 				if p.Target == from && l.state != down {
-					t.answered(p)
+					t.handleReply(p)
 				}
 			}
 		})
 	}
 }
 
-// answered handles an answer on a path.
-func (t *Tracker) answered(p *path) {
+func (t *Tracker) handleReply(p *path) {
 	l, n := p.link, p.node
-	if !p.known && n != nil && (p.Link != 0 || n.isOld()) { // its MAC address is known now
-		t.own.rewire = true
-		if n.isOld() {
+	revealsMAC := n != nil && (p.Link != 0 || n.isOlder())
+	if !p.everReplied && revealsMAC {
+		t.own.pathsStale = true
+		if n.isOlder() {
 			t.own.newNeighbor = true
 		}
 	}
-	if !p.known || p.missed >= quietPings {
+	if !p.everReplied || p.missed >= silentThreshold {
 		t.changed = true
-		t.stirFor(p)
+		t.startFastPingsFor(p)
 	}
-	if l.quiet() || l.state == blocked {
-		t.heard(l)
+	if l.silent() || l.state == blocked {
+		t.handleLinkBack(l)
 	}
-	l.answered = true
-	l.quietRounds = 0
-	p.known = true
-	p.asked = false
+	l.replied = true
+	l.silentRounds = 0
+	p.everReplied = true
+	p.outstanding = false
 	p.missed = 0
 	p.silentSince = 0
 	if n == nil {
 		return
 	}
-	l.nodeAnswered = t.now
+	l.nodeRepliedAt = t.now
 	if p == n.gossipPath && p.filtered {
-		n.recallPaths()
+		n.clearFiltered()
 	}
-	p.gotAnswer(t.now, t.alive(n))
-	for _, asker := range p.askers {
-		t.sendTo(asker, Notice{Works: p.id})
+	p.recordReply(t.now, t.alive(n))
+	for _, requester := range p.requesters {
+		t.sendTo(requester, Notice{Refuted: p.id})
 	}
-	if p.reported && !p.failed {
-		t.broadcast(Notice{Works: p.id})
+	if p.suspectedHere && !p.failed {
+		t.broadcast(Notice{Refuted: p.id})
 	}
-	p.checks = 0
-	p.askers = nil
-	p.reported = false
+	p.indirectPings = 0
+	p.requesters = nil
+	p.suspectedHere = false
 	p.refuted = false
-	if p.broken() {
-		t.returned(p)
+	if p.stillDown() {
+		t.handlePathBack(p)
 	}
 }
 
-// returned handles the first answer on a failed path. Both nodes may have taken each other's clients, and have to learn that.
-func (t *Tracker) returned(p *path) {
+// handlePathBack handles the first reply on a failed path. Both nodes may have taken each other's
+// clients, and have to learn that.
+func (t *Tracker) handlePathBack(p *path) {
 	p.returnedAt = t.now
-	p.node.outOfTouch = true
-	t.out.Reunited = true
-	t.noteReturn(p)
+	p.node.macsStale = true
+	t.out.Reconnected = true
+	t.resyncIfMinority(p)
 	t.changed = true
 	t.note("node answers again", p.node.Name, p.link.Name)
-	if p.node.member && t.now < p.failedAt+doubtTolerance {
+	if p.node.member && t.now < p.failedAt+dampedTolerance {
 		t.stats.FalseFailures++
-		p.node.nodeDoubt.renew(t.now)
+		p.node.nodeDamping.renew(t.now)
 	}
-	t.ask(p.node)
+	t.sync(p.node)
 }
 
-// awaitsAnswer reports whether a ping of this round has no answer yet.
-func (t *Tracker) awaitsAnswer() (awaits bool) {
+func (t *Tracker) awaitsReply() (awaits bool) {
 	t.eachLink(func(l *link) {
-		awaits = awaits || slices.ContainsFunc(l.paths, func(p *path) bool { return p.asked })
+		awaits = awaits || slices.ContainsFunc(l.paths, func(p *path) bool { return p.outstanding })
 	})
 	return awaits
 }
 
-// endRound counts the missing answers, if the round is over. At rest, it is over as soon as all have answered.
+// endRound counts the misses if the round is over. At rest, it ends as soon as all have replied.
 func (t *Tracker) endRound() {
 	r := &t.round
-	endsEarly := t.pace.resting && !t.awaitsAnswer()
+	endsEarly := t.pace.resting && !t.awaitsReply()
 	if !r.open || t.now < r.next && !endsEarly {
 		return
 	}
@@ -302,27 +297,26 @@ func (t *Tracker) endRound() {
 		t.stats.Late++
 	}
 	r.open = false
-	r.next = r.began + t.pace.pause
-	t.eachLink(t.judge)
+	r.next = r.began + t.pace.interval
+	t.eachLink(t.countMisses)
 }
 
-// judge counts the missing answers on a link.
-func (t *Tracker) judge(l *link) {
+func (t *Tracker) countMisses(l *link) {
 	expected := false
 	for _, p := range l.paths {
-		if p.asked {
-			p.silentSince = cmp.Or(p.silentSince, p.askedAt)
+		if p.outstanding {
+			p.silentSince = cmp.Or(p.silentSince, p.pingedAt)
 		}
-		missing := p.asked && (!p.routed || t.now >= p.silentSince+t.interval()) // a distant node may answer late
-		p.asked = false
+		missing := p.outstanding && (!p.routed || t.now >= p.silentSince+t.interval()) // routers add delay
+		p.outstanding = false
 		switch {
 		case !missing:
 			continue
-		case !p.known:
+		case !p.everReplied:
 			p.silentSince = 0
 			continue
-		case p.node == nil && l.answered: // the host was switched off
-			p.known = false
+		case p.node == nil && l.replied: // the host was switched off
+			p.everReplied = false
 			p.silentSince = 0
 			continue
 		}
@@ -332,187 +326,187 @@ func (t *Tracker) judge(l *link) {
 		}
 		p.missed++
 		if p.node != nil && l.works() {
-			t.judgeNode(p)
+			t.handleMiss(p)
 		}
 	}
-	staysQuiet := l.quietRounds > 0 && !l.unsent
+	staysSilent := l.silentRounds > 0 && !l.unsent
 	l.unsent = false
-	if !l.answered && (expected || staysQuiet) {
-		t.countQuietRound(l)
+	if !l.replied && (expected || staysSilent) {
+		t.countSilentRound(l)
 	}
 }
 
-// countQuietRound records that nobody has answered on a link in this round.
-func (t *Tracker) countQuietRound(l *link) {
-	mayBeLate := l == t.own.routed && l.quietRounds > 0 && t.now < l.quietSince+tunnelDelay
+func (t *Tracker) countSilentRound(l *link) {
+	mayBeLate := l == t.own.tunnel && l.silentRounds > 0 && t.now < l.silentSince+tunnelDelay
 	if mayBeLate {
 		return
 	}
-	l.quietRounds++
-	switch l.quietRounds {
+	l.silentRounds++
+	switch l.silentRounds {
 	case 1:
-		l.quietSince = t.round.began
-	case quietPings:
+		l.silentSince = t.round.began
+	case silentThreshold:
 		t.changed = true
 	}
-	// This node may be cut off, and may have taken all addresses. It must notice its return before it sends the next frames of its bursts.
+	// This node may be cut off, and may have taken all addresses. It must notice its return before
+	// it sends the next frames of its bursts.
 	bursting := t.now < t.demand.LastBurstEnds
-	if l.state == up && (!l.quiet() || bursting) {
-		t.round.hurry = true
+	if l.state == up && (!l.silent() || bursting) {
+		t.round.immediate = true
 	}
 }
 
-// judgeNode handles a missing answer of a node.
-func (t *Tracker) judgeNode(p *path) {
+func (t *Tracker) handleMiss(p *path) {
 	n := p.node
-	p.checks = max(0, p.checks-1)
-	if p.missed == quietPings {
+	p.indirectPings = max(0, p.indirectPings-1)
+	if p.missed == silentThreshold {
 		t.changed = true
-		t.stirFor(p)
+		t.startFastPingsFor(p)
 	}
 	if p.refuted {
-		p.missedWrongly(t.now)
+		p.recordFalseMiss(t.now)
 	}
-	gossipHears := t.alive(n) && n.member
-	if p == n.gossipPath && gossipHears && t.now >= p.silentSince+filteredTime+n.details.Tolerance {
-		t.forgetPaths(n)
+	gossipListsIt := t.alive(n) && n.member
+	if p == n.gossipPath && gossipListsIt && t.now >= p.silentSince+filteredTime+n.details.Tolerance {
+		t.markFiltered(n)
 		return
 	}
 	gossipDecides := p.refuted || n.gossipPath.refuted || t.config.Interval == 0
 	if p.covered && !gossipDecides { // the other speakers need their time to refute this path, too
-		p.missed = min(p.missed, quietPings)
+		p.missed = min(p.missed, silentThreshold)
 	}
 	p.covered = n.gossipPath.refuted && !p.refuted && !p.failed
-	justRefuted := p.refuted && t.now < p.refutedAt+doubtTolerance // a speaker that has continued may not be known to run yet
+	// After a pause, the node's speaker may run again before gossip lists it.
+	justRefuted := p.refuted && t.now < p.refutedAt+dampedTolerance
 	switch {
-	case p.failed && p.missed >= decisive:
+	case p.failed && p.missed >= failThreshold:
 		p.returnedAt = 0
-	case p.failed, gossipHears && gossipDecides, justRefuted:
-	case p.missed < decisive:
-		t.suspect(p)
-	case t.now-p.silentSince >= t.patience(p):
+	case p.failed, gossipListsIt && gossipDecides, justRefuted:
+	case p.missed < failThreshold:
+		t.raiseSuspicion(p)
+	case t.now-p.silentSince >= t.failTimeout(p):
 		t.fail(p)
 	}
 }
 
-// suspect speeds up the rounds, and asks the other speakers to check a path. A second request leaves them enough time to refute the suspicion.
-// If there are few of them, it asks in every second round: on a lossy network, two lost messages
-// would otherwise let one of two working nodes fail, and break its connections.
-func (t *Tracker) suspect(p *path) {
-	t.round.hurry = true
-	first := t.now >= p.alerted+doubtTolerance
-	second := p.missed == decisive/2 && p.askers == nil
+// raiseSuspicion speeds up the rounds, and asks for indirect pings. A second request leaves enough
+// time for a refutation. With few peers, it asks in every second round: on a lossy network, two
+// lost messages would otherwise let one of two working nodes fail, and break its connections.
+func (t *Tracker) raiseSuspicion(p *path) {
+	t.round.immediate = true
+	first := t.now >= p.suspectedAt+dampedTolerance
+	second := p.missed == failThreshold/2 && p.requesters == nil
 	if first || second {
-		p.alerted = t.now
-		p.reported = true
+		p.suspectedAt = t.now
+		p.suspectedHere = true
 		t.stats.Suspicions++
 	}
-	repeats := p.missed >= quietPings && p.missed%2 == 1 && len(t.peers) <= fewPeers
+	repeats := p.missed >= silentThreshold && p.missed%2 == 1 && len(t.peers) <= fewPeers
 	if first || second || repeats {
-		t.broadcast(Notice{Check: p.id, From: t.me.Name})
+		t.broadcast(Notice{Suspect: p.id, From: t.me.Name})
 	}
 }
 
-// fail records the failure of a path.
 func (t *Tracker) fail(p *path) {
 	n := p.node
 	p.failed = true
 	p.failedAt = t.now
 	p.returnedAt = 0
-	p.checks = 0
-	p.askers = nil
+	p.indirectPings = 0
+	p.requesters = nil
 	n.failedSince = p.silentSince - t.interval()/2
 	t.stats.Failed.add(t.now - n.failedSince)
 	t.note("node does not answer", n.Name, p.link.Name)
 	t.changed = true
-	if p != n.gossipPath && n.gossipPath.answers() {
-		t.ask(n) // a new speaker there cannot know that the path used to work
+	if p != n.gossipPath && n.gossipPath.replies() {
+		t.sync(n) // a new speaker there cannot know that the path used to work
 	}
 }
 
-// patience returns how long a path must be silent to fail. That depends on whether anything shows that the fault is not at this node.
-func (t *Tracker) patience(p *path) time.Duration {
+// failTimeout returns how long a path must be silent to fail: longer if the fault may be here.
+func (t *Tracker) failTimeout(p *path) time.Duration {
 	l, n := p.link, p.node
 	wait := t.tolerance(n)
 	if l.Bonded || p.routed {
-		wait = max(wait, shakyTime)
+		wait = max(wait, debounceTime)
 	}
 	if p == n.gossipPath && t.lacksOnlyTunnel(n) {
 		wait = max(wait, t.config.RestartTime)
 	}
 	switch {
-	case !t.alive(n), l.nodeAnswered >= t.now-t.interval()/2:
+	case !t.alive(n), l.nodeRepliedAt >= t.now-t.interval()/2:
 		return wait
 	case !slices.ContainsFunc(l.paths, func(o *path) bool { return o.node != nil && o.node != n && o.canFail() }):
-		return max(wait, shakyTime)
+		return max(wait, debounceTime)
 	case n.member:
 		return Never
 	}
-	return max(wait, aloneTime)
+	return max(wait, isolationTime)
 }
 
-// forgetPaths treats the silent paths to a node as if they had never answered.
-func (t *Tracker) forgetPaths(n *node) {
+// markFiltered treats the silent paths to a node as if they had never replied.
+func (t *Tracker) markFiltered(n *node) {
 	for _, p := range n.paths {
 		if p.failed {
 			t.stats.FalseFailures++
 		}
 		if p.missed > 0 {
-			p.silence = silence{tried: true, filtered: p.known || p.filtered}
+			p.pingState = pingState{everPinged: true, filtered: p.everReplied || p.filtered}
 		}
 	}
 	t.note("node drops pings", n.Name, "")
-	t.ask(n)
-	t.own.rewire = true
+	t.sync(n)
+	t.own.pathsStale = true
 	t.changed = true
 }
 
-// recallPaths undoes forgetPaths when the firewall is gone. A path that stays silent has failed in the meantime.
-func (n *node) recallPaths() {
+// clearFiltered undoes markFiltered. A path that stays silent has failed in the meantime.
+func (n *node) clearFiltered() {
 	for _, p := range n.paths {
-		p.known = p.known || p.filtered
+		p.everReplied = p.everReplied || p.filtered
 		p.filtered = false
 	}
 }
 
-// check checks a path that another speaker suspects. If that path leads to the gossip address of this node, the request itself shows that only
-// pings are lost. If it leads to a former address, the other speaker soon learns the new one.
-func (t *Tracker) check(id netip.Addr, asker *node) {
-	if asker == nil {
+// pingIndirectly pings an address that another speaker suspects. This node refutes its own gossip
+// address at once, since the request has arrived. It does the same for a former address, whose
+// replacement the requester soon learns.
+func (t *Tracker) pingIndirectly(id netip.Addr, requester *node) {
+	if requester == nil {
 		return
 	}
 	if id == t.me.Addr.Addr() || t.now < t.own.removed[id] {
-		t.sendTo(asker, Notice{Works: id})
+		t.sendTo(requester, Notice{Refuted: id})
 	}
 	t.eachPath(id, func(p *path) {
-		p.checks = decisive
-		p.alerted = t.now
-		t.round.hurry = true
-		if p.refuted { // the node may have failed after the refutation, so this speaker asks the others again
+		p.indirectPings = failThreshold
+		p.suspectedAt = t.now
+		t.round.immediate = true
+		if p.refuted { // the node may have failed since, so start over
 			p.refuted = false
-			p.askers = nil
+			p.requesters = nil
 			p.missed = 0
 			p.silentSince = 0
-		} else if !slices.Contains(p.askers, asker) {
-			p.askers = append(p.askers, asker)
+		} else if !slices.Contains(p.requesters, requester) {
+			p.requesters = append(p.requesters, requester)
 		}
 	})
 }
 
-// refute records that a suspected node answers another speaker. The speaker that has asked for the check tells all others: their pings may be
-// lost, too.
+// refute records that a suspect replies to another speaker. The speaker that raised the suspicion
+// tells all others: their pings may be lost, too.
 func (t *Tracker) refute(id netip.Addr) {
 	t.eachPath(id, func(p *path) {
-		if p.missed+p.checks > 0 && !p.refuted {
+		if p.missed+p.indirectPings > 0 && !p.refuted {
 			if p.link == t.own.gossip { // the message has come over this link
-				p.link.quietRounds = 0
+				p.link.silentRounds = 0
 			}
 			p.refuted = true
 			p.refutedAt = t.now
-			p.checks = 0
+			p.indirectPings = 0
 			t.changed = true
-			if p.reported {
-				t.broadcast(Notice{Works: id})
+			if p.suspectedHere {
+				t.broadcast(Notice{Refuted: id})
 			}
 		}
 	})

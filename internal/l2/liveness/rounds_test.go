@@ -13,7 +13,7 @@ func TestTimeOfAFailover(t *testing.T) {
 	bond := eth(0, "10.0.0.1/16")
 	bond.Bonded = true
 	metalLB := member("b", "10.0.0.2/16")
-	metalLB.Report = Report{}
+	metalLB.Metadata = Metadata{}
 	for name, tc := range map[string]struct {
 		*fixture
 		from, to time.Duration

@@ -11,44 +11,43 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// updateSelf updates what this node publishes, and its standing.
 func (t *Tracker) updateSelf() {
-	report, details, omitted := t.describeSelf()
+	meta, details, omitted := t.describeSelf()
 	if !slices.Equal(omitted, t.own.omitted) {
 		t.out.StatusChanged = true
 	}
 	t.own.omitted = omitted
 	me := t.me
-	report.Run = me.report.Run
-	report.Seq = me.report.Seq
-	if !report.equal(me.report) || !details.equal(me.details) {
-		report.Seq++
-		if !report.equal(me.report) {
-			t.out.Publish = &report
+	meta.Incarnation = me.meta.Incarnation
+	meta.Seq = me.meta.Seq
+	if !meta.equal(me.meta) || !details.equal(me.details) {
+		meta.Seq++
+		if !meta.equal(me.meta) {
+			t.out.Publish = &meta
 		}
-		me.report = report
+		me.meta = meta
 		me.details = details
-		t.AskAll()
+		t.SyncAll()
 	}
-	now := Standing{
-		Speaks:   !report.Unusable,
-		Forwards: true,
-		Serves: plan.Report{
-			Networks:      append([]lb.Network{}, report.Networks...),
+	now := Health{
+		SpeakerUp: !meta.Unusable,
+		Forwards:  true,
+		Report: plan.Report{
+			Networks:      append([]lb.Network{}, meta.Networks...),
 			Lost:          details.Lost,
 			NotForwarding: t.own.notForwarding,
 		},
-		Carries: append(append([]lb.Network{}, report.Networks...), details.Recovering...),
+		ForwardsIn: append(append([]lb.Network{}, meta.Networks...), details.Recovering...),
 	}
-	if !now.equal(me.standing) {
+	if !now.equal(me.health) {
 		t.out.StatusChanged = true
-		t.changes.Gained = true
+		t.changes.Improved = true
 	}
-	me.standing = now
+	me.health = now
 }
 
-// describeSelf returns what this node has to publish, and the networks for which gossip metadata has no room.
-func (t *Tracker) describeSelf() (r Report, d Details, omitted []lb.Network) {
+// describeSelf returns what this node has to publish, and the networks that do not fit.
+func (t *Tracker) describeSelf() (r Metadata, d Details, omitted []lb.Network) {
 	working := make([]lb.Network, 0, 2*len(t.own.links))
 	for _, l := range t.own.links {
 		lost := !l.works() && t.isLost(l)
@@ -58,9 +57,9 @@ func (t *Tracker) describeSelf() (r Report, d Details, omitted []lb.Network) {
 		if lost {
 			d.Lost = append(d.Lost, l.networks...)
 		}
-		if l.worked || lost {
+		if l.hadCarrier || lost {
 			d.Links = append(d.Links, Link{Name: l.Name, MAC: lb.MACOf(l.MAC)})
-			if l.plain() {
+			if l.unnumbered() {
 				d.Links[len(d.Links)-1].LinkLocal = l.LinkLocal()
 			}
 		}
@@ -70,7 +69,7 @@ func (t *Tracker) describeSelf() (r Report, d Details, omitted []lb.Network) {
 			d.Ports = append(d.Ports, lb.MACOf(l.MAC))
 		}
 	}
-	published, omitted := t.fitting(working)
+	published, omitted := t.fitNetworks(working)
 	for _, n := range published {
 		i := slices.IndexFunc(t.own.links, func(l *link) bool { return l.Name == n.Link })
 		if t.own.links[i].state == up && t.start.done {
@@ -82,8 +81,8 @@ func (t *Tracker) describeSelf() (r Report, d Details, omitted []lb.Network) {
 	r.Unusable = len(r.Networks) == 0
 	r.Signs = t.own.signs
 	r.Label = t.own.label
-	if t.deaf() { // this node must not leave its addresses to nodes that cannot learn of it
-		r.Signs = t.me.report.Signs
+	if t.gossipDown() { // new signs could give away addresses without the others learning of it
+		r.Signs = t.me.meta.Signs
 	}
 	d.Starting = !t.start.done
 	d.Lost = d.Lost[:min(len(d.Lost), maxLinks)]
@@ -94,13 +93,13 @@ func (t *Tracker) describeSelf() (r Report, d Details, omitted []lb.Network) {
 	return r, d, omitted
 }
 
-// isLost reports whether clients may miss a link that does not work. A link without an address may be a spare port, unless it has worked, or another
-// node uses a link with the same name.
+// isLost reports whether a failed link may have clients. An unnumbered link may be a spare port,
+// unless it has had carrier, or another node uses a link with the same name.
 func (t *Tracker) isLost(l *link) bool {
-	if !l.plain() {
+	if !l.unnumbered() {
 		return slices.ContainsFunc(l.networks, t.hasPool)
 	}
-	return l.used && (l.worked || slices.ContainsFunc(t.peers, func(n *node) bool {
+	return l.servesPool && (l.hadCarrier || slices.ContainsFunc(t.peers, func(n *node) bool {
 		networks := slices.Concat(n.networks, n.details.Lost)
 		return hasLink(networks, l.Name) && !lb.HasAddress(networks, l.Name)
 	}))
@@ -113,9 +112,10 @@ func (t *Tracker) hasPool(n lb.Network) bool {
 	})
 }
 
-// fitting returns the networks that fit into gossip metadata, which has room for about 15. A node can have many, for example one for each Docker
-// network. Networks with pools come first, and links without an address last.
-func (t *Tracker) fitting(networks []lb.Network) (fit, omitted []lb.Network) {
+// fitNetworks returns the networks that fit into gossip metadata, which has room for about 15. A
+// node can have many, for example one for each Docker network. Networks with pools come first, and
+// links without an address last.
+func (t *Tracker) fitNetworks(networks []lb.Network) (fit, omitted []lb.Network) {
 	const alwaysFit = 3
 	if len(networks) <= alwaysFit {
 		return networks, nil
@@ -131,31 +131,30 @@ func (t *Tracker) fitting(networks []lb.Network) (fit, omitted []lb.Network) {
 	}
 	networks = slices.Clone(networks)
 	slices.SortStableFunc(networks, func(a, b lb.Network) int { return cmp.Compare(rank(a), rank(b)) })
-	largest := Report{Signs: t.me.report.Signs, Networks: networks, Label: t.own.label, Run: math.MaxUint32, Seq: math.MaxUint32}
-	if !largest.equal(t.own.measured) {
-		t.own.measured = largest
-		t.own.measured.Networks = slices.Clone(networks)
-		t.own.room = largest.room()
+	largest := Metadata{Signs: t.me.meta.Signs, Networks: networks, Label: t.own.label, Incarnation: math.MaxUint32, Seq: math.MaxUint32}
+	if !largest.equal(t.own.sizedMeta) {
+		t.own.sizedMeta = largest
+		t.own.sizedMeta.Networks = slices.Clone(networks)
+		t.own.capacity = largest.capacity()
 	}
-	count := t.own.room
+	count := t.own.capacity
 	omitted = slices.DeleteFunc(networks[count:], func(n lb.Network) bool { return n.Addr.Bits() == 0 })
 	return networks[:count:count], omitted
 }
 
-// room returns how many of the networks of a report fit into gossip metadata.
-func (r Report) room() int {
+func (r Metadata) capacity() int {
 	return sort.Search(len(r.Networks), func(last int) bool {
 		part := r
 		part.Networks = r.Networks[:last+1]
 		text, err := json.Marshal(part)
-		return err != nil || len(text) > maxReport
+		return err != nil || len(text) > maxMetadata
 	})
 }
 
 // equal ignores Seq.
-func (r Report) equal(o Report) bool {
+func (r Metadata) equal(o Metadata) bool {
 	sameHealth := r.Unusable == o.Unusable && r.Signs == o.Signs && r.Label == o.Label
-	return sameHealth && r.Run == o.Run && slices.Equal(r.Networks, o.Networks)
+	return sameHealth && r.Incarnation == o.Incarnation && slices.Equal(r.Networks, o.Networks)
 }
 
 func (d Details) equal(o Details) bool {

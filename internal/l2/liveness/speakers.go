@@ -9,10 +9,10 @@ import (
 )
 
 const (
-	// probeInterval is the time between two probes of the next speaker by name. An interval of 150 ms would double the CPU time of idle speakers.
+	// probeInterval spaces the probes of the next speaker. 150 ms would double the idle CPU time.
 	probeInterval = 500 * time.Millisecond
-	// probePause is the time between two probes while the speaker does not answer.
-	probePause = 40 * time.Millisecond
+	// probeRetry is the time between two probes while the speaker does not reply.
+	probeRetry = 40 * time.Millisecond
 	// rejoinTime is how long gossip may take to find a speaker that it can reach.
 	rejoinTime = 7 * time.Second
 	// switchTime is how long the ports of a switch may take to return one after another.
@@ -22,61 +22,58 @@ const (
 // node is this node or another node.
 type node struct {
 	Peer
-	// report is the newest report of the node's speaker. "details" belongs to the report detailsOf, which may be older.
-	report, detailsOf Report
+	// meta is the newest Metadata. "details" came with detailsMeta, which may be older.
+	meta, detailsMeta Metadata
 	details           Details
-	// formerRun is the run of the previous speaker, whose reports may still arrive.
-	formerRun uint32
-	// gossiped is the last report from gossip. runAt is the time at which the run in "report" last changed.
-	gossiped Report
-	runAt    Time
+	// formerIncarnation is that of the previous speaker, whose messages may still arrive.
+	formerIncarnation uint32
+	// gossipMeta is the last Metadata from gossip. incarnationAt is when meta.Incarnation changed.
+	gossipMeta    Metadata
+	incarnationAt Time
 	// networks are those in which the node last forwarded packets, or nil if they are unknown.
 	networks  []lb.Network
 	neighbors []lb.Neighbor
-	// outOfTouch means that a link or a path has been interrupted since the speaker told its details. The neighbor table may know better.
-	outOfTouch bool
+	// macsStale: contact was interrupted since the last Details. The neighbor table may know better.
+	macsStale bool
 
 	paths      []*path
 	gossipPath *path
-	// failedSince estimates when the node or its speaker last stopped answering.
-	failedSince Time
-	// nodeDoubt follows a false alarm about the node, and speakerDoubt one about its speaker.
-	nodeDoubt, speakerDoubt doubt
+	// failedSince estimates when the node or its speaker last stopped replying.
+	failedSince                 Time
+	nodeDamping, speakerDamping damping
 
-	// signs are those of the newest report. "succeeds" means that a new speaker starts, and that they are still those of its predecessor.
-	signs    string
-	succeeds bool
+	// signs are the newest ones. formerSigns: a new speaker starts, and they are its predecessor's.
+	signs       string
+	formerSigns bool
 
 	speaker
-	exchangeState
-	testimony
-	standing  Standing
-	described Node
+	syncState
+	witnessState
+	health Health
+	view   Node
 }
 
 // speaker holds what is known about the speaker of another node.
 type speaker struct {
-	// member means that gossip lists the speaker. Until the time "assumed", the speaker counts as running although gossip does not list it.
-	member  bool
-	assumed Time
-	// leaving means that the speaker has said that it stops, and "returns" that it expects a successor.
-	leaving, returns bool
+	// member: gossip lists the speaker. Until graceUntil, it is presumed alive even if not listed.
+	member     bool
+	graceUntil Time
+	// leaving means that the speaker has said that it stops, and "restarts" that it expects a successor.
+	leaving, restarts bool
 	// stoppedAt is the time at which the speaker crashed or began to hang, before gossip noticed it.
 	stoppedAt Time
 	hangs     bool
-	// absentSince is the time since which the node has had no usable speaker. "listed" is the time at which only its pod was known.
-	absentSince, listed Time
-	// backAt is the time at which the last absence ended.
-	backAt Time
+	// absentSince is when the node lost its usable speaker. podSeenAt is when [Pods] added the node.
+	absentSince, podSeenAt Time
+	backAt                 Time
 	// dead means that the node has failed or shut down without a speaker. It may have rebooted since.
 	dead bool
 	// wasLeaving means that the present absence began with a leave message.
 	wasLeaving bool
 
-	// ponged means that the speaker has answered a probe at some time. "unanswered" counts the probes since its last answer, and
-	// probedSince is the time of the first.
-	ponged                bool
-	unanswered            int
+	// probeReplied: some probe has had a reply. missedProbes counts those since, from probedSince on.
+	probeReplied          bool
+	missedProbes          int
 	probedSince, probedAt Time
 }
 
@@ -86,10 +83,9 @@ func (t *Tracker) alive(n *node) bool {
 }
 
 // inGossip reports whether gossip lists the speaker of a node, or may only have failed to find it so far.
-func (t *Tracker) inGossip(n *node) bool { return n.member || t.now < n.assumed }
+func (t *Tracker) inGossip(n *node) bool { return n.member || t.now < n.graceUntil }
 
-// isOld reports whether the speaker is an older one.
-func (n *node) isOld() bool { return n.report.Run == 0 }
+func (n *node) isOlder() bool { return n.meta.Incarnation == 0 }
 
 // position returns the index that a node has or would have in t.peers.
 func (t *Tracker) position(name lb.NodeName) int {
@@ -108,7 +104,7 @@ func (t *Tracker) peer(name lb.NodeName) *node {
 func (t *Tracker) addPeer(p Peer) *node {
 	n := &node{Peer: p}
 	t.peers = slices.Insert(t.peers, t.position(p.Name), n)
-	t.own.rewire = true
+	t.own.pathsStale = true
 	t.changed = true
 	return n
 }
@@ -120,11 +116,11 @@ func (t *Tracker) forgetDeletedNodes() {
 	}
 	before := len(t.peers)
 	t.peers = slices.DeleteFunc(t.peers, func(n *node) bool {
-		inUse := n.member || n.standing.Speaks || n.standing.Forwards
+		inUse := n.member || n.health.SpeakerUp || n.health.Forwards
 		return !inUse && !t.cluster.hasNode(n.Name)
 	})
 	if len(t.peers) < before {
-		t.own.rewire = true
+		t.own.pathsStale = true
 	}
 }
 
@@ -141,81 +137,83 @@ func (e Member) apply(t *Tracker) {
 		n = t.addPeer(e.Peer)
 	}
 	if !n.member {
-		t.ask(n)
-		if n.report.Run == e.Report.Run && !n.leaving { // the speaker has only been silent
+		t.sync(n)
+		if n.meta.Incarnation == e.Metadata.Incarnation && !n.leaving { // the speaker has only been silent
 			n.stoppedAt = 0
 			n.hangs = false
 		}
 	}
 	if n.Peer != e.Peer {
-		t.own.rewire = true
+		t.own.pathsStale = true
 	}
 	n.Peer = e.Peer
 	n.member = true
-	n.assumed = 0
-	n.gossiped = e.Report
-	t.setReport(n, e.Report)
-	if n.report.Seq != n.detailsOf.Seq && n.askAt == 0 {
-		t.ask(n)
+	n.graceUntil = 0
+	n.gossipMeta = e.Metadata
+	t.setMetadata(n, e.Metadata)
+	if n.meta.Seq != n.detailsMeta.Seq && n.requestAt == 0 {
+		t.sync(n)
 	}
 }
 
-// setReport records a report, unless a newer one is known. A new run is a new speaker. An old speaker has no run, so each of its reports may come
-// from a new speaker.
-func (t *Tracker) setReport(n *node, r Report) {
+// setMetadata stores Metadata unless it is outdated. An older speaker has no incarnation, so each
+// of its updates may come from a new process.
+func (t *Tracker) setMetadata(n *node, r Metadata) {
 	t.changed = true
-	hasRun := r.Run != 0
-	ofFormerSpeaker := hasRun && r.Run == n.formerRun
-	ofSameSpeaker := hasRun && r.Run == n.report.Run
-	if ofFormerSpeaker || ofSameSpeaker && r.Seq < n.report.Seq {
+	hasIncarnation := r.Incarnation != 0
+	ofFormerSpeaker := hasIncarnation && r.Incarnation == n.formerIncarnation
+	ofSameSpeaker := hasIncarnation && r.Incarnation == n.meta.Incarnation
+	if ofFormerSpeaker || ofSameSpeaker && r.Seq < n.meta.Seq {
 		return
 	}
 	if !ofSameSpeaker {
-		n.formerRun = n.report.Run
+		n.formerIncarnation = n.meta.Incarnation
 		n.leaving = false
-		n.returns = false
+		n.restarts = false
 		n.stoppedAt = 0
 		n.hangs = false
-		n.unanswered = 0
-		n.runAt = t.now
-		n.succeeds = true
-		t.ask(n)
+		n.missedProbes = 0
+		n.incarnationAt = t.now
+		n.formerSigns = true
+		t.sync(n)
 	}
-	n.report = r
-	if !r.Unusable || !n.succeeds {
+	n.meta = r
+	if !r.Unusable || !n.formerSigns {
 		n.signs = r.Signs
-		n.succeeds = false
+		n.formerSigns = false
 	}
 	t.updateNetworksOf(n)
 }
 
-// confirmRun drops a run that gossip does not confirm. Its State was a replay, which would otherwise hide the real speaker for good.
-func (t *Tracker) confirmRun(n *node) {
-	unconfirmed := n.member && n.gossiped.Run != 0 && n.gossiped.Run != n.report.Run
+// confirmIncarnation drops an incarnation that gossip does not confirm. Its State was a replay,
+// which would otherwise hide the real speaker for good.
+func (t *Tracker) confirmIncarnation(n *node) {
+	unconfirmed := n.member && n.gossipMeta.Incarnation != 0 && n.gossipMeta.Incarnation != n.meta.Incarnation
 	if !unconfirmed {
 		return
 	}
-	if deadline := n.runAt + rejoinTime; t.now < deadline {
+	if deadline := n.incarnationAt + rejoinTime; t.now < deadline {
 		t.recheckAt(deadline)
 		return
 	}
-	n.formerRun = 0
-	t.setReport(n, n.gossiped)
-	n.formerRun = 0 // gossip may only be late
+	n.formerIncarnation = 0
+	t.setMetadata(n, n.gossipMeta)
+	n.formerIncarnation = 0 // gossip may only be late
 }
 
 // updateNetworksOf keeps the last networks of a node while its new speaker has not told any.
 func (t *Tracker) updateNetworksOf(n *node) {
 	before := n.networks
-	detailsAreCurrent := !n.isOld() && n.detailsOf.Run == n.report.Run && n.detailsOf.Seq >= n.report.Seq
+	sameSpeaker := !n.isOlder() && n.detailsMeta.Incarnation == n.meta.Incarnation
+	detailsAreCurrent := sameSpeaker && n.detailsMeta.Seq >= n.meta.Seq
 	knowsItsLinks := !n.details.Starting || n.details.Recovering != nil
 	if detailsAreCurrent && knowsItsLinks {
-		n.networks = append(append([]lb.Network{}, n.report.Networks...), n.details.Recovering...)
-	} else if !n.report.Unusable {
-		n.networks = n.report.Networks
+		n.networks = append(append([]lb.Network{}, n.meta.Networks...), n.details.Recovering...)
+	} else if !n.meta.Unusable {
+		n.networks = n.meta.Networks
 	}
 	if !slices.Equal(before, n.networks) {
-		t.own.rewire = true
+		t.own.pathsStale = true
 	}
 }
 
@@ -228,55 +226,54 @@ func (e Gone) apply(t *Tracker) {
 		n.failedSince = t.now - e.Silent
 	}
 	n.member = false
-	n.assumed = 0
+	n.graceUntil = 0
 	t.changed = true
 	if t.gossipFails(n) {
-		n.assumed = Never
+		n.graceUntil = Never
 	}
 }
 
-// gossipFails reports whether the fault is in the network of gossip, and may be at this node. Perhaps the switch has failed for all nodes.
+// gossipFails reports whether the fault is in the network of gossip, and may be at this node.
+// Perhaps the switch has failed for all nodes.
 func (t *Tracker) gossipFails(n *node) bool {
-	if t.deaf() {
+	if t.gossipDown() {
 		return true
 	}
 	l := t.own.gossip
-	if l == nil || !l.quiet() {
+	if l == nil || !l.silent() {
 		return false
 	}
 	othersAreSilentToo := slices.ContainsFunc(l.paths, func(p *path) bool { return p.node != n && p.canFail() })
-	return othersAreSilentToo && n.answersBeside(l)
+	return othersAreSilentToo && n.repliesOnOtherLink(l)
 }
 
-// answersBeside reports whether a node answers on another link than this one.
-func (n *node) answersBeside(l *link) bool {
-	return slices.ContainsFunc(n.paths, func(p *path) bool { return p.link != l && p.answers() && !p.link.quiet() })
+func (n *node) repliesOnOtherLink(l *link) bool {
+	return slices.ContainsFunc(n.paths, func(p *path) bool { return p.link != l && p.replies() && !p.link.silent() })
 }
 
-// limitAssumption limits how long a speaker counts as running, as soon as gossip has a chance to find it.
-func (t *Tracker) limitAssumption(n *node) {
+// limitGrace limits the grace period of a missing speaker once gossip has a chance to find it.
+func (t *Tracker) limitGrace(n *node) {
 	switch {
-	case n.member || t.now >= n.assumed:
+	case n.member || t.now >= n.graceUntil:
 	case t.gossipFails(n):
-		n.assumed = Never
-	case n.gossipPath.answers() && !n.isOld() && n.assumed > t.now+rejoinTime:
-		n.assumed = t.now + returnTime // its State prolongs that
-		t.ask(n)
-	case n.gossipPath.answers():
-		n.assumed = min(n.assumed, t.now+rejoinTime)
+		n.graceUntil = Never
+	case n.gossipPath.replies() && !n.isOlder() && n.graceUntil > t.now+rejoinTime:
+		n.graceUntil = t.now + holdDownTime // its State prolongs that
+		t.sync(n)
+	case n.gossipPath.replies():
+		n.graceUntil = min(n.graceUntil, t.now+rejoinTime)
 	default:
-		n.assumed = min(n.assumed, t.now+switchTime)
+		n.graceUntil = min(n.graceUntil, t.now+switchTime)
 	}
-	t.recheckAt(n.assumed)
+	t.recheckAt(n.graceUntil)
 }
 
-// left records that a speaker has said that it stops.
-func (t *Tracker) left(name lb.NodeName, returns bool) {
+func (t *Tracker) left(name lb.NodeName, restarts bool) {
 	if n := t.peer(name); n != nil {
 		n.leaving = true
 		n.wasLeaving = true
-		n.returns = returns
-		if !returns {
+		n.restarts = restarts
+		if !restarts {
 			n.dead = true
 		}
 		n.failedSince = t.now
@@ -291,7 +288,7 @@ func (e Closed) apply(t *Tracker) {
 	}
 }
 
-// stopped records that a speaker has crashed, or has been silent for some time while its node answers.
+// stopped records that a speaker has crashed, or has been silent for some time while its node replies.
 func (t *Tracker) stopped(n *node, silent time.Duration) {
 	if n == nil || !t.alive(n) {
 		return
@@ -308,50 +305,50 @@ func (t *Tracker) stopped(n *node, silent time.Duration) {
 	t.note("speaker has crashed or hangs", n.Name, "")
 }
 
-// probeSpeakers probes the next speaker by name to notice if it hangs, and silent speakers to notice if they continue.
+// probeSpeakers probes the next speaker by name, which may hang, and silent ones, which may resume.
 func (t *Tracker) probeSpeakers() {
 	after := t.position(t.me.Name)
 	found := false
 	for i := range t.peers {
 		n := t.peers[(after+i)%len(t.peers)]
-		isNext := !found && n.standing.Speaks && n.networks != nil
-		mayContinue := !t.alive(n) && !n.leaving && (n.member || n.standing.Forwards)
+		isNext := !found && n.health.SpeakerUp && n.networks != nil
+		mayContinue := !t.alive(n) && !n.leaving && (n.member || n.health.Forwards)
 		switch {
 		case isNext:
 			found = true
 			t.probe(n)
 		case mayContinue && t.now >= n.probedAt+probeInterval:
 			n.probedAt = t.now
-			t.out.Probes = append(t.out.Probes, n.Peer)
+			t.out.SpeakerProbes = append(t.out.SpeakerProbes, n.Peer)
 		default:
-			n.unanswered = 0
+			n.missedProbes = 0
 		}
 	}
 }
 
 // probe sends the next probe to a speaker if that is due, or decides that the speaker hangs.
 func (t *Tracker) probe(n *node) {
-	if !n.gossipPath.answers() || !n.ponged { // the node is silent, too, or a firewall drops the probes
-		n.unanswered = 0
+	if !n.gossipPath.replies() || !n.probeReplied { // the node is silent, too, or probes are filtered
+		n.missedProbes = 0
 	}
-	pause := t.probeRest(n)
-	if n.unanswered > 0 {
-		pause = probePause
+	interval := t.probeIntervalOf(n)
+	if n.missedProbes > 0 {
+		interval = probeRetry
 	}
 	silent := t.now - n.probedSince
 	switch {
-	case t.now < n.probedAt+pause, t.pace.unneeded:
-	case n.unanswered >= decisive && silent >= t.speakerTolerance(n):
+	case t.now < n.probedAt+interval, t.pace.idle:
+	case n.missedProbes >= failThreshold && silent >= t.speakerTolerance(n):
 		t.broadcast(Notice{Crashed: n.Name, Silent: silent})
 		t.stopped(n, silent)
 		t.recheck = t.now
 	default:
-		n.unanswered++
-		if n.unanswered == 1 {
+		n.missedProbes++
+		if n.missedProbes == 1 {
 			n.probedSince = t.now
 		}
 		n.probedAt = t.now
-		t.out.Probes = append(t.out.Probes, n.Peer)
+		t.out.SpeakerProbes = append(t.out.SpeakerProbes, n.Peer)
 	}
 }
 
@@ -360,24 +357,24 @@ func (e Pong) apply(t *Tracker) {
 	if n == nil {
 		return
 	}
-	n.ponged = true
-	n.unanswered = 0
-	// After a crash, the answer may come from a new speaker, which has not published its report yet.
-	sameSpeaker := n.hangs || t.now >= n.stoppedAt+returnTime
+	n.probeReplied = true
+	n.missedProbes = 0
+	// After a crash, the reply may come from a new speaker whose Metadata has not arrived yet.
+	sameSpeaker := n.hangs || t.now >= n.stoppedAt+holdDownTime
 	if n.stoppedAt != 0 && sameSpeaker {
 		t.resumed(n)
-	} else if !n.member && n.askAt == 0 {
-		t.ask(n)
+	} else if !n.member && n.requestAt == 0 {
+		t.sync(n)
 	}
 }
 
 // resumed records that a stopped speaker runs after all.
 func (t *Tracker) resumed(n *node) {
-	if !n.hangs || t.now < n.stoppedAt+doubtTolerance {
-		n.speakerDoubt.renew(t.now)
+	if !n.hangs || t.now < n.stoppedAt+dampedTolerance {
+		n.speakerDamping.renew(t.now)
 	}
 	n.stoppedAt = 0
 	n.hangs = false
 	t.changed = true
-	t.ask(n)
+	t.sync(n)
 }

@@ -20,20 +20,20 @@ type Status struct {
 	Silences []lb.Silence
 	// Gateways are the default gateways of this node.
 	Gateways []netip.Addr
-	// Pinged means that some other node answers pings.
+	// Pinged means that some other node replies to pings.
 	Pinged bool
 	Stats
 }
 
 // Stats counts events since the start.
 type Stats struct {
-	// Suspicions counts how often this speaker asked the others to check a node.
+	// Suspicions counts how often this speaker asked for indirect pings.
 	Suspicions uint64
-	// FalseFailures counts how often a failed node answered again within a second, or was still known to gossip.
+	// FalseFailures counts failed nodes that replied within a second, or that gossip still listed.
 	FalseFailures uint64
 	// Late counts the ping rounds that ended late, because this process got no CPU time.
 	Late uint64
-	// Failed, Crashed and Hung count failed nodes, speakers that exited, and speakers that stopped answering.
+	// Failed counts nodes. Crashed and Hung count speakers.
 	Failed, Crashed, Hung Detections
 }
 
@@ -52,11 +52,11 @@ func (d *Detections) add(after time.Duration) {
 func (t *Tracker) Status() Status {
 	return Status{
 		Started:  t.start.done,
-		Report:   t.me.standing.Serves,
+		Report:   t.me.health.Report,
 		Omitted:  t.own.omitted,
 		Silences: t.own.silences,
 		Gateways: t.own.gateways,
-		Pinged:   slices.ContainsFunc(t.peers, func(n *node) bool { return n.gossipPath.answers() }),
+		Pinged:   slices.ContainsFunc(t.peers, func(n *node) bool { return n.gossipPath.replies() }),
 		Stats:    t.stats,
 	}
 }

@@ -21,7 +21,7 @@ func hiccupOfNode(f *fixture) {
 	f.pass(10 * time.Second)
 }
 
-// hiccupOfSpeaker lets the speaker of b count as hanging, while its node answers.
+// hiccupOfSpeaker lets the speaker of b count as hanging, while its node replies.
 func hiccupOfSpeaker(f *fixture) {
 	f.stopped(f.peer("b"), 300*time.Millisecond)
 	f.pass(200 * time.Millisecond)

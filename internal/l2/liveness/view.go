@@ -14,46 +14,49 @@ type View struct {
 	Peers []*Node
 	// Started means that this speaker has heard enough of the others to take part in elections.
 	Started bool
-	// Gossips is false if gossip is off. Deaf means that its link does not work, and Isolated that it does not work or nobody answers on it.
-	Gossips, Deaf, Isolated bool
-	// Rejoins means that this node has been out of touch, and waits for the States of the others.
-	Rejoins bool
+	// Gossips is false if gossip is off. GossipDown: its link is not up. Isolated: not up, or silent.
+	Gossips, GossipDown, Isolated bool
+	// Resyncing means that this node waits for the States of the others after a partition or pause.
+	Resyncing bool
 }
 
 // Node is what is known about a node.
 type Node struct {
 	Peer
-	Standing
-	// Run identifies its present speaker. It is 0 for an older one.
-	Run uint32
-	// Alive means that a speaker runs, even if that is not usable. Starting means that it may not have started yet.
+	Health
+	// Incarnation identifies its present speaker. It is 0 for an older one.
+	Incarnation uint32
+	// Alive means that a speaker runs, usable or not. Starting: it may not be in elections yet.
 	Alive, Starting bool
-	// Unheard means that the node answers pings, but its speaker has fallen silent without having stopped. It hangs, or a firewall drops its gossip.
-	// Hangs means that probes have shown that.
-	Unheard, Hangs bool
-	// Failed means that the node is dead, or has failed on all paths. PathFailed means that it has on some path.
+	// SpeakerSilent means that the node replies to pings, but its speaker is silent without having
+	// exited. It hangs, or a firewall drops its gossip. Hangs means that probes have shown that.
+	SpeakerSilent, Hangs bool
+	// Failed means that the node is dead or has failed on all paths, and PathFailed on some.
 	Failed, PathFailed bool
-	// DeniesFailedLink means that its speaker counts on a link that has failed as seen from here. One of the two nodes is cut off, and does not know.
-	DeniesFailedLink bool
-	// WhySilent is the reason for users, in case that the node does not forward or does not speak. FailedSince estimates since when.
-	WhySilent   lb.Reason
+	// ListsFailedLink means that its speaker publishes a link that has failed as seen from here.
+	// One of the two nodes is cut off, and does not know.
+	ListsFailedLink bool
+	// DownReason tells users why Forwards or SpeakerUp is false. FailedSince estimates since when.
+	DownReason  lb.Reason
 	FailedSince Time
 	// BackAt is the time at which its speaker last came back, while the node went on forwarding.
 	BackAt Time
-	// Signs and Label are what its speaker publishes. FormerSigns means that a new speaker starts, and that Signs is still that of its predecessor.
+	// Signs and Label are what its speaker publishes. FormerSigns means that a new speaker starts,
+	// and that Signs is still that of its predecessor.
 	Signs, Label string
 	FormerSigns  bool
 }
 
 // Changes says how an update has changed the View.
 type Changes struct {
-	// Nodes lists the other nodes whose standing has changed. Gained means that one of them, or this node, may win an election that it has lost before.
-	Nodes  []lb.NodeName
-	Gained bool
+	// Nodes lists the other nodes whose health has changed. Gained means that one of them, or this
+	// node, may win an election that it has lost before.
+	Nodes    []lb.NodeName
+	Improved bool
 	// NewMACs names the links of each node whose MAC address has changed.
 	NewMACs map[lb.NodeName][]string
-	// Links means that the results of [Tracker.Unheard] or [Tracker.KnowsMAC] may have changed, and Rejoin that View.Rejoins has.
-	Links, Rejoin bool
+	// Links covers [Tracker.LinkSuspect] and [Tracker.KnowsMAC], and Resyncing covers View.Resyncing.
+	Links, Resyncing bool
 }
 
 // View returns the View. Each update changes it in place.
@@ -87,69 +90,67 @@ func (t *Tracker) describePeers() {
 	t.view.Started = t.start.done
 	t.view.Peers = t.view.Peers[:0]
 	for _, n := range t.peers {
-		n.described = Node{
-			Peer:             n.Peer,
-			Standing:         n.standing,
-			Run:              n.report.Run,
-			Alive:            t.alive(n),
-			Starting:         n.details.Starting || n.detailsOf.Run != n.report.Run,
-			Unheard:          t.fallenSilent(n),
-			Hangs:            n.hangs,
-			Failed:           n.hasFailed(),
-			PathFailed:       n.hasFailedPath(),
-			DeniesFailedLink: len(n.standing.Serves.Networks) < len(n.report.Networks),
-			WhySilent:        t.whySilent(n),
-			FailedSince:      n.failedSince,
-			BackAt:           n.backAt,
-			Signs:            n.signs,
-			Label:            n.report.Label,
-			FormerSigns:      n.succeeds,
+		n.view = Node{
+			Peer:            n.Peer,
+			Health:          n.health,
+			Incarnation:     n.meta.Incarnation,
+			Alive:           t.alive(n),
+			Starting:        n.details.Starting || n.detailsMeta.Incarnation != n.meta.Incarnation,
+			SpeakerSilent:   t.speakerSilent(n),
+			Hangs:           n.hangs,
+			Failed:          n.hasFailed(),
+			PathFailed:      n.hasFailedPath(),
+			ListsFailedLink: len(n.health.Report.Networks) < len(n.meta.Networks),
+			DownReason:      t.downReason(n),
+			FailedSince:     n.failedSince,
+			BackAt:          n.backAt,
+			Signs:           n.signs,
+			Label:           n.meta.Label,
+			FormerSigns:     n.formerSigns,
 		}
-		t.view.Peers = append(t.view.Peers, &n.described)
+		t.view.Peers = append(t.view.Peers, &n.view)
 	}
 }
 
 func (t *Tracker) describeOwnNode() {
 	me := t.me
 	*t.view.Self = Node{
-		Peer: me.Peer, Standing: me.standing, Run: me.report.Run, Alive: true,
-		WhySilent: lb.NoUsableLink, BackAt: t.own.wokeAt, Signs: me.report.Signs, Label: me.report.Label,
+		Peer: me.Peer, Health: me.health, Incarnation: me.meta.Incarnation, Alive: true,
+		DownReason: lb.NoUsableLink, BackAt: t.own.resumedAt, Signs: me.meta.Signs, Label: me.meta.Label,
 	}
-	t.view.Deaf = t.deaf()
-	t.view.Isolated = t.deaf() || t.own.gossip != nil && t.own.gossip.quiet()
-	t.view.Rejoins = t.own.rejoins
+	t.view.GossipDown = t.gossipDown()
+	t.view.Isolated = t.gossipDown() || t.own.gossip != nil && t.own.gossip.silent()
+	t.view.Resyncing = t.own.resyncing
 }
 
-// noteNewMAC records that a link of a node has got a new MAC address.
-func (t *Tracker) noteNewMAC(n *node, link string) {
+func (t *Tracker) recordNewMAC(n *node, link string) {
 	if t.changes.NewMACs == nil {
 		t.changes.NewMACs = map[lb.NodeName][]string{}
 	}
 	t.changes.NewMACs[n.Name] = append(t.changes.NewMACs[n.Name], link)
 }
 
-// whySilent returns the reason for users why a node does not forward or answer.
-func (t *Tracker) whySilent(n *node) lb.Reason {
+func (t *Tracker) downReason(n *node) lb.Reason {
 	switch {
 	case n.wasLeaving:
 		return lb.MemberLeft
-	case t.alive(n) && n.report.Unusable && !n.allPathsFailed():
+	case t.alive(n) && n.meta.Unusable && !n.allPathsFailed():
 		return lb.NoUsableLink
-	case t.stalls(n), !t.alive(n) && t.lacksOnlyTunnel(n):
+	case t.speakerStalled(n), !t.alive(n) && t.lacksOnlyTunnel(n):
 		return lb.NoSpeaker
 	}
 	return lb.MemberDead
 }
 
-// fallenSilent returns the value for Node.Unheard.
-func (t *Tracker) fallenSilent(n *node) bool {
+func (t *Tracker) speakerSilent(n *node) bool {
 	crashed := n.stoppedAt != 0 && !n.hangs
 	stopped := n.leaving || crashed
-	return !t.alive(n) && !stopped && n.gossipPath.answers()
+	return !t.alive(n) && !stopped && n.gossipPath.replies()
 }
 
-// stalls reports whether a speaker is silent on a node that lives. Without regular pings, the last answer of a node may be old.
-func (t *Tracker) stalls(n *node) bool {
-	answerIsRecent := n.hangs || t.config.Interval > 0
-	return t.fallenSilent(n) && answerIsRecent && !n.hasFailed()
+// speakerStalled reports whether a speaker is silent on a node that lives. Without regular pings,
+// the last reply of a node may be old.
+func (t *Tracker) speakerStalled(n *node) bool {
+	replyIsRecent := n.hangs || t.config.Interval > 0
+	return t.speakerSilent(n) && replyIsRecent && !n.hasFailed()
 }

@@ -7,75 +7,71 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// A speaker reports the nodes that it has lost, so that the controller can take their pods out of Services: see package deadpods.
+// Speakers report failed nodes, so that the controller takes their pods out: see package deadpods.
 
 const (
-	// witnesses is the number of speakers that report a node: those before it by name. The controller needs two.
+	// witnesses speakers, those before it by name, report a node. The controller needs two.
 	witnesses = 4
-	// reportTime is how long a speaker reports a silence or its end. Kubernetes notices a failure itself within that time.
+	// reportTime is how long a report lasts. Kubernetes detects a failure itself within that time.
 	reportTime = time.Minute
-	// A node that has come back without a reboot must be silent for firstFlap before the next report, and twice as long after each further
-	// return, up to lastFlap. That ends when it has not failed for calmTime.
-	firstFlap = 2 * time.Second
-	lastFlap  = 32 * time.Second
-	calmTime  = 10 * time.Minute
-	// A path that misses refutedPings after another speaker has found its node working is unreliable: a firewall may limit pings. Its silence
-	// supports no report until it has worked for refutedTime.
+	// Flap damping: each return of a node without a reboot doubles the delay of the next report.
+	// The delay is reset after flapResetTime without a failure.
+	minFlapDelay  = 2 * time.Second
+	maxFlapDelay  = 32 * time.Second
+	flapResetTime = 10 * time.Minute
+	// A path that misses refutedPings after another speaker has found its node working is unreliable: a
+	// firewall may limit pings. Its silence supports no report until it has worked for refutedTime.
 	refutedPings = 3
 	refutedTime  = time.Minute
 )
 
-// testimony is what this speaker reports about another node.
-type testimony struct {
-	// silence is reported until the time "reportEnds". It belongs to the run "run" of the node's speaker.
-	silence    lb.Silence
-	reportEnds Time
-	run        uint32
-	// delay is how long the node must be silent before a report. lostAt is the time of its last failure.
-	delay  time.Duration
-	lostAt Time
+type witnessState struct {
+	// report is published until reportEnds. It is about this incarnation of the node's speaker.
+	report      lb.Silence
+	reportEnds  Time
+	incarnation uint32
+	// flapDelay is how long the node must be silent before a report.
+	flapDelay    time.Duration
+	lastFailedAt Time
 }
 
 // reliability says whether the silence of a path is evidence against its node.
 type reliability struct {
-	// wrong counts the pings in a row that got no answer although the node was known to work.
-	wrong int
-	// wrongAt is the last time at which that made the path unreliable.
-	unreliable bool
-	wrongAt    Time
+	// falseMisses counts the pings in a row that got no reply although the node was known to work.
+	falseMisses  int
+	unreliable   bool
+	unreliableAt Time
 }
 
-// missedWrongly records a missing answer on a refuted path.
-func (r *reliability) missedWrongly(now Time) {
-	r.wrong++
-	if r.wrong >= refutedPings {
+func (r *reliability) recordFalseMiss(now Time) {
+	r.falseMisses++
+	if r.falseMisses >= refutedPings {
 		r.unreliable = true
-		r.wrongAt = now
+		r.unreliableAt = now
 	}
 }
 
-// gotAnswer records an answer. While the node has no speaker, the lack of refutations proves nothing.
-func (r *reliability) gotAnswer(now Time, speakerRuns bool) {
-	r.wrong = 0
-	if speakerRuns && now >= r.wrongAt+refutedTime {
+// recordReply records a reply. While the node has no speaker, the lack of refutations proves nothing.
+func (r *reliability) recordReply(now Time, speakerRuns bool) {
+	r.falseMisses = 0
+	if speakerRuns && now >= r.unreliableAt+refutedTime {
 		r.unreliable = false
 	}
 }
 
-// updateSilences updates Status.Silences.
 func (t *Tracker) updateSilences() {
-	t.updateTrust()
+	t.updateWitnessSince()
 	var all []lb.Silence
 	after := t.position(t.me.Name)
 	closerWitnesses := 0
 	for i := range t.peers {
 		n := t.peers[(after+i)%len(t.peers)]
-		t.updateTestimony(n, closerWitnesses < witnesses)
-		if t.testifiesAbout(n) {
-			all = append(all, n.silence)
+		t.updateReport(n, closerWitnesses < witnesses)
+		if t.hasReport(n) {
+			all = append(all, n.report)
 			t.recheckAt(n.reportEnds)
 		}
-		if n.standing.Speaks && !n.isOld() {
+		if n.health.SpeakerUp && !n.isOlder() {
 			closerWitnesses++
 		}
 	}
@@ -85,108 +81,109 @@ func (t *Tracker) updateSilences() {
 	t.own.silences = all
 }
 
-// updateTrust records since when the silence of another node says something about that node, and not about this one.
-func (t *Tracker) updateTrust() {
+// updateWitnessSince disqualifies this node as a witness while the fault may be here.
+func (t *Tracker) updateWitnessSince() {
 	l := t.own.gossip
-	if l == nil || l.unheard || l.quiet() {
-		t.own.trusted = Never
+	if l == nil || l.suspect || l.silent() {
+		t.own.witnessSince = Never
 		return
 	}
 	for _, n := range t.peers {
-		if t.justLost(n) {
+		if t.justFailed(n) {
 			t.recheckAt(n.gossipPath.failedAt + reportTime)
 		}
 	}
-	somebodyAnswers := slices.ContainsFunc(l.paths, (*path).answers)
-	if t.lostHalf() || !somebodyAnswers {
-		t.own.trusted = Never
+	somebodyReplies := slices.ContainsFunc(l.paths, (*path).replies)
+	if t.halfFailed() || !somebodyReplies {
+		t.own.witnessSince = Never
 		return
 	}
-	t.own.trusted = min(t.own.trusted, max(t.now, l.until))
+	t.own.witnessSince = min(t.own.witnessSince, max(t.now, l.until))
 }
 
-// justLost reports whether a node has failed within the reportTime, and is still silent.
-func (t *Tracker) justLost(n *node) bool {
-	return n.gossipPath.broken() && t.now < n.gossipPath.failedAt+reportTime
+// justFailed reports whether a node has failed within the reportTime, and is still silent.
+func (t *Tracker) justFailed(n *node) bool {
+	return n.gossipPath.stillDown() && t.now < n.gossipPath.failedAt+reportTime
 }
 
-// lostHalf reports whether so many nodes have just failed that this node may be in the smaller part of a split network.
-func (t *Tracker) lostHalf() bool {
-	nodes, lost := 1, 0
+// halfFailed reports whether this node may have just ended up in the minority of a partition.
+func (t *Tracker) halfFailed() bool {
+	nodes, failed := 1, 0
 	for _, n := range t.peers {
 		switch {
-		case t.justLost(n):
+		case t.justFailed(n):
 			nodes++
-			lost++
+			failed++
 		case n.gossipPath.canFail():
 			nodes++
 		}
 	}
-	return lost > 1 && 2*lost >= nodes
+	return failed > 1 && 2*failed >= nodes
 }
 
-// updateTestimony updates what this speaker has to say about a node. Only a witness begins a report.
-func (t *Tracker) updateTestimony(n *node, isWitness bool) {
+// updateReport updates what this speaker has to say about a node. Only a witness begins a report.
+func (t *Tracker) updateReport(n *node, isWitness bool) {
 	p := n.gossipPath
-	if p.broken() && n.lostAt != p.failedAt { // a new failure
-		if t.now >= n.lostAt+calmTime {
-			n.delay = 0
+	if p.stillDown() && n.lastFailedAt != p.failedAt { // a new failure
+		if t.now >= n.lastFailedAt+flapResetTime {
+			n.flapDelay = 0
 		}
-		n.lostAt = p.failedAt
-		n.silence = lb.Silence{}
+		n.lastFailedAt = p.failedAt
+		n.report = lb.Silence{}
 		n.reportEnds = 0
 	}
-	reported := n.silence.Node != ""
-	sameSpeakerIsBack := !p.failed && n.toldAt > n.lostAt && n.report.Run == n.run
+	reported := n.report.Node != ""
+	sameSpeakerIsBack := !p.failed && n.lastStateAt > n.lastFailedAt && n.meta.Incarnation == n.incarnation
 	switch {
-	case !reported && isWitness && t.justLost(n):
+	case !reported && isWitness && t.justFailed(n):
 		t.reportSilence(n)
-	case reported && !n.silence.Over && sameSpeakerIsBack:
-		n.silence = lb.Silence{Node: n.Name, Over: true}
+	case reported && !n.report.Over && sameSpeakerIsBack:
+		n.report = lb.Silence{Node: n.Name, Over: true}
 		n.reportEnds = t.now + reportTime
-		n.delay = min(max(2*n.delay, firstFlap), lastFlap)
+		n.flapDelay = min(max(2*n.flapDelay, minFlapDelay), maxFlapDelay)
 	}
 }
 
-// reportSilence begins the report about a silent node, if its silence is credible and has lasted long enough.
+// reportSilence begins a report, if the silence is credible and has lasted long enough.
 func (t *Tracker) reportSilence(n *node) {
 	p := n.gossipPath
-	credible := p.failedAt >= t.own.trusted && !p.unreliable
-	if !credible || !t.cutsPods(n) {
+	credible := p.failedAt >= t.own.witnessSince && !p.unreliable
+	if !credible || !t.podsUnreachable(n) {
 		return
 	}
-	begins := p.failedAt + n.delay
+	begins := p.failedAt + n.flapDelay
 	ends := p.failedAt + reportTime
 	t.recheckAt(begins)
 	t.recheckAt(ends)
 	if t.now >= begins {
-		n.silence = lb.Silence{Node: n.Name, For: t.now - n.failedSince}
+		n.report = lb.Silence{Node: n.Name, For: t.now - n.failedSince}
 		n.reportEnds = ends
-		n.run = n.report.Run
+		n.incarnation = n.meta.Incarnation
 	}
 }
 
 // reportNeedsPings reports whether the silence of a node is reported, or will be after its delay.
-// Its first answer has to end the report, or to prevent it.
+// Its first reply has to end the report, or to prevent it.
 func (n *node) reportNeedsPings(now Time) bool {
-	delayed := n.gossipPath.broken() && now < n.gossipPath.failedAt+n.delay
-	reported := now < n.reportEnds && !n.silence.Over
+	delayed := n.gossipPath.stillDown() && now < n.gossipPath.failedAt+n.flapDelay
+	reported := now < n.reportEnds && !n.report.Over
 	return delayed || reported
 }
 
-// testifiesAbout reports whether Status.Silences has an entry for a node: it is silent, or its silence is over.
-func (t *Tracker) testifiesAbout(n *node) bool {
+// hasReport reports whether Status.Silences lists a node, as silent or as back.
+func (t *Tracker) hasReport(n *node) bool {
 	switch {
 	case t.now >= n.reportEnds:
 		return false
-	case n.gossipPath.broken():
-		return n.gossipPath.failedAt >= t.own.trusted
+	case n.gossipPath.stillDown():
+		return n.gossipPath.failedAt >= t.own.witnessSince
 	}
-	return n.silence.Over
+	return n.report.Over
 }
 
-// cutsPods reports whether the failure of a node's gossip address cuts off its pods. Gossip may have a network of its own.
-func (t *Tracker) cutsPods(n *node) bool {
+// podsUnreachable reports whether the failure of a node's gossip address cuts off its pods. Gossip
+// may have a network of its own.
+func (t *Tracker) podsUnreachable(n *node) bool {
 	if t.cluster == nil {
 		return false
 	}

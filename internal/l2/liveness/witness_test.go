@@ -10,7 +10,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// In the simulator, a node that is cut off cannot reach the API server. A real node may run the API server itself.
+// In the simulator, a node that is cut off cannot reach the API server. A real node may run the API
+// server itself.
 func TestASpeakerThatMayBeCutOffReportsNobody(t *testing.T) {
 	b := ip("10.0.0.2")
 	c := ip("10.0.0.3")
@@ -42,11 +43,13 @@ func TestASpeakerThatMayBeCutOffReportsNobody(t *testing.T) {
 	}
 }
 
-// Node b answers only some pings for a while, and the other speakers say that it works. Then its speaker restarts, and cannot say so any more.
+// Node b replies to only some pings for a while, and the other speakers say that it works. Then its
+// speaker restarts, and cannot say so any more.
 func TestAPathThatWasRefutedSupportsNoReport(t *testing.T) {
 	b := ip("10.0.0.2")
 	for name, tc := range map[string]struct {
-		// limited is how long b drops pings after a refutation. "calm" passes before the restart, and "absent" after it.
+		// limited is how long b drops pings after a refutation. "calm" passes before the restart,
+		// and "absent" after it.
 		limited, calm, absent time.Duration
 		reports               int
 	}{
@@ -58,14 +61,14 @@ func TestAPathThatWasRefutedSupportsNoReport(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := threeNodes()
 			f.silent = []netip.Addr{b}
-			for !slices.ContainsFunc(f.sent, func(m Notice) bool { return m.Check == b }) {
+			for !slices.ContainsFunc(f.sent, func(m Notice) bool { return m.Suspect == b }) {
 				f.pass(time.Millisecond)
 			}
-			f.step(Notice{Works: b})
+			f.step(Notice{Refuted: b})
 			f.pass(tc.limited)
 			f.silent = nil
 			f.pass(100*time.Millisecond + tc.calm)
-			f.step(Notice{Leaving: "b", Returns: true})
+			f.step(Notice{Leaving: "b", Restarts: true})
 			f.pass(tc.absent)
 			f.silent = []netip.Addr{b}
 			f.pass(time.Second)

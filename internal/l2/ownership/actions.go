@@ -19,8 +19,9 @@ type Actions struct {
 	// Verdicts and Takeovers are for users.
 	Verdicts  []Verdict
 	Takeovers []Takeover
-	// Answer holds the addresses for which this node answers differently from now on. Withdraw holds those for which it stops answering.
-	// An address that gets the role [lb.Owner], or another MAC address or number of bursts in that role, needs a burst.
+	// Answer holds the addresses for which this node answers differently from now on. Withdraw
+	// holds those for which it stops answering. An address that gets the role [lb.Owner], or
+	// another MAC address or number of bursts in that role, needs a burst.
 	Answer   []lb.Announcement
 	Withdraw []netip.Addr
 
@@ -35,7 +36,6 @@ type Actions struct {
 	Regraded bool
 }
 
-// reset empties the actions, and keeps the memory of small slices.
 func (a *Actions) reset() {
 	if cap(a.Verdicts)+cap(a.Answer) > maxKept {
 		*a = Actions{}
@@ -83,7 +83,7 @@ type Send struct {
 	Message Message
 }
 
-// addActions adds the actions of the tracker. Each State gets what the other parts have to tell its receiver.
+// addActions adds the tracker's actions, and completes its States with claims and advice.
 func (m *Machine) addActions(a *liveness.Actions) {
 	out := &m.out
 	out.Notes = append(out.Notes, a.Notes...)
@@ -100,7 +100,8 @@ func (m *Machine) addActions(a *liveness.Actions) {
 	}
 }
 
-// askProxy asks at the port of a Service that depends on the pods of a node. If there is no such Service, a freeze changes nothing.
+// askProxy tests whether kube-proxy on a node hangs. It needs the health check port of a Service
+// with a pod there. Without such a Service, the result would not matter.
 func (m *Machine) askProxy(n liveness.Peer) {
 	isHere := func(e lb.Endpoint) bool { return e.Serving && e.Node == n.Name }
 	for _, s := range m.services.list {

@@ -16,24 +16,25 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// A speaker without the API server has a stale view of Nodes, Services and endpoints, so its own elections would fight those of the others. The
-// first speakers by name that have the API server therefore tell it the results for its node, and it follows one of them.
+// A speaker without the API server has a stale view of Nodes, Services and endpoints, so its own
+// elections would fight those of the others. The first speakers by name that have the API server
+// therefore tell it the results for its node, and it follows one of them.
 
 const (
 	maxAdvisers = 3
-	// maxAdvised limits each list in an Advice.
-	maxAdvised = 16384
-	// Advice takes a look at all Services, so the pause between two of them grows with their number.
-	advicePause, advicePausePerService = 50 * time.Millisecond, 100 * time.Microsecond
-	// catchUpTime limits how long a speaker waits for its watches after the API server is back. Their backoff is up to one minute.
+	maxAdvised  = 16384
+	// Computing advice visits all Services, so the interval grows with their number.
+	adviceInterval, adviceIntervalPerService = 50 * time.Millisecond, 100 * time.Microsecond
+	// catchUpTime limits the wait for watches after an outage. Their backoff is up to one minute.
 	catchUpTime = 70 * time.Second
-	// exchangeTime is how long it then goes on following advice, so that the others can tell it of changes. It is also the pause between two comparisons.
-	exchangeTime = time.Second
+	// catchUpInterval spaces the comparisons of digests. After a match, the speaker follows advice
+	// for one more interval, so that the others can tell it of changes.
+	catchUpInterval = time.Second
 )
 
 // Advice is the part of a State for a speaker that has lost the API server.
 type Advice struct {
-	// Seq orders the advice of one run of the sender.
+	// Seq orders the advice of one incarnation of the sender.
 	Seq uint32 `json:"seq"`
 	// Owned, Kept and Outdated are described in [plan.Advice].
 	Owned    []netip.Addr `json:"owned,omitempty"`
@@ -48,8 +49,8 @@ func (a *Advice) hasSameAddresses(o *Advice) bool {
 	return sameOwner && slices.Equal(a.Outdated, o.Outdated)
 }
 
-// advising is the state of this speaker as an adviser, and as a speaker without the API server.
-type advising struct {
+// adviceState is the state of this speaker as an adviser, and as a speaker without the API server.
+type adviceState struct {
 	// given and "received" hold the last advice for and from each other speaker.
 	given, received map[lb.NodeName]*Advice
 	// outdated means that the given advice may be wrong. "next" is the earliest time to correct it.
@@ -60,11 +61,11 @@ type advising struct {
 	// source is the advice that this speaker follows, or nil. "followed" holds its lists.
 	source   *Advice
 	followed *plan.Advice
-	// catchingUp means that the API server is back, but that this speaker still says the opposite, until the time caughtUp.
-	catchingUp bool
-	caughtUp   Time
-	// current means that it already knows what its adviser knows.
-	current bool
+	// catchingUp: the API server is back, but this speaker publishes it as lost until catchUpEnds.
+	catchingUp  bool
+	catchUpEnds Time
+	// inSync: the digest matches that of the adviser.
+	inSync bool
 }
 
 // advise corrects the advice for the other speakers. It returns the time at which it has to run again.
@@ -82,19 +83,19 @@ func (m *Machine) advise() (due Time) {
 			delete(all.given, n.Name)
 			continue
 		}
-		all.next = m.now + advicePause + time.Duration(len(m.services.list))*advicePausePerService
+		all.next = m.now + adviceInterval + time.Duration(len(m.services.list))*adviceIntervalPerService
 		advice := m.adviceFor(n)
 		if last := all.given[n.Name]; last == nil || !advice.hasSameAddresses(last) || advice.Digest != last.Digest {
 			all.seq++
 			advice.Seq = all.seq
 			all.given[n.Name] = advice
-			m.tracker.Ask(n.Name)
+			m.tracker.Sync(n.Name)
 		}
 	}
 	return Never
 }
 
-func canAdvise(n *liveness.Node) bool { return n.Speaks && grading.API(n) == fitness.Works }
+func canAdvise(n *liveness.Node) bool { return n.SpeakerUp && grading.API(n) == fitness.Works }
 
 func (m *Machine) isAdviser() bool { return canAdvise(m.nodes.Self) && m.isAmongFirst(canAdvise) }
 
@@ -115,7 +116,8 @@ func (m *Machine) adviceFor(n *liveness.Node) *Advice {
 		for _, addr := range s.ServiceEndpoints.Service.Addresses {
 			owner := m.electionOf(addr).owner
 			owns := owner == n
-			// Kubernetes soon calls the pods of such a node not ready. If no other node can take over, the node goes on as it is.
+			// Kubernetes soon calls the pods of such a node not ready. If no other node can take
+			// over, the node goes on as it is.
 			keeps := owner == nil && m.holders.LastHolder(addr) == n.Name
 			if owns {
 				advice.Owned = appendAdvised(advice.Owned, addr)
@@ -158,32 +160,32 @@ func (m *Machine) digest() (sum uint32) {
 }
 
 // receive keeps the newest advice of a speaker. States may overtake each other.
-func (all *advising) receive(from lb.NodeName, a *Advice) {
+func (all *adviceState) receive(from lb.NodeName, a *Advice) {
 	if last := all.received[from]; a != nil && (last == nil || a.Seq > last.Seq) {
 		all.received[from] = a
 	}
 }
 
-// updateCatchUp lets this node count as one without the API server until it knows what its adviser knows. It would otherwise win addresses
-// that it has never heard of.
+// updateCatchUp lets this node count as one without the API server until it knows what its adviser
+// knows. It would otherwise win addresses that it has never heard of.
 func (m *Machine) updateCatchUp() {
 	all := &m.advice
 	if all.source == nil || m.grader.Checked().API.IsBad() {
 		all.catchingUp = false
-		all.current = false
+		all.inSync = false
 		return
 	}
 	if !all.catchingUp {
-		all.caughtUp = m.now + catchUpTime
+		all.catchUpEnds = m.now + catchUpTime
 	}
-	if m.now+exchangeTime < all.caughtUp && m.digest() == all.source.Digest {
-		all.caughtUp = m.now + exchangeTime
-		all.current = true
-		m.holders.QueueUnsettled()
+	if m.now+catchUpInterval < all.catchUpEnds && m.digest() == all.source.Digest {
+		all.catchUpEnds = m.now + catchUpInterval
+		all.inSync = true
+		m.holders.QueueTransitions()
 	}
-	all.catchingUp = m.now < all.caughtUp
+	all.catchingUp = m.now < all.catchUpEnds
 	if all.catchingUp {
-		m.recheckAt(min(all.caughtUp, m.now+exchangeTime))
+		m.recheckAt(min(all.catchUpEnds, m.now+catchUpInterval))
 	}
 }
 
@@ -194,14 +196,15 @@ func (m *Machine) chooseAdvice() (changed bool) {
 		if !m.nodes.Started || !grading.API(m.nodes.Self).IsBad() {
 			delete(m.advice.received, n.Name)
 		}
-		if received := m.advice.received[n.Name]; received != nil && canAdvise(n) && !n.DeniesFailedLink {
+		if received := m.advice.received[n.Name]; received != nil && canAdvise(n) && !n.ListsFailedLink {
 			chosen = received
 		}
 	}
 	all := &m.advice
 	before := all.source
 	all.source = chosen
-	if chosen == before || chosen != nil && before != nil && chosen.hasSameAddresses(before) {
+	unchanged := chosen == before || chosen != nil && before != nil && chosen.hasSameAddresses(before)
+	if unchanged {
 		return false
 	}
 	m.out.Regraded = true
@@ -214,10 +217,10 @@ func (m *Machine) chooseAdvice() (changed bool) {
 
 func (m *Machine) isAdvised() bool { return m.advice.followed != nil }
 
-// missesChanges reports whether another speaker knows of changes that this one does not. Its own endpoints then end no holds.
-func (m *Machine) missesChanges() bool { return m.isAdvised() && !m.advice.current }
+// missesChanges reports whether the adviser has newer objects. Stale endpoints then end no holds.
+func (m *Machine) missesChanges() bool { return m.isAdvised() && !m.advice.inSync }
 
-// advisedFailure corrects the reason why a node cannot serve its clients, which a speaker without the API server has found with stale objects.
+// advisedFailure corrects, with the advice, a reason that was found with stale objects.
 func (m *Machine) advisedFailure(n *liveness.Node, a netip.Addr, found lb.Reason) lb.Reason {
 	advice := m.advice.followed
 	stays := advice.Owned.Has(a) || advice.Kept.Has(a)

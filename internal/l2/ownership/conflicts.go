@@ -10,11 +10,11 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// The Machine runs a [conflict.Detector]. The Detector reads the Machine through conflictView, and nothing that it finds changes who answers.
+// A [conflict.Detector] reads the Machine through conflictView. It never changes who answers.
 
 // The Machine passes these events on to its Detector.
 type (
-	// Sighting is a [conflict.Sighting].
+	// Sighting is a frame in which another machine uses an address.
 	Sighting conflict.Sighting
 	// Probe is a [conflict.Probe].
 	Probe conflict.Probe
@@ -28,8 +28,9 @@ func (e Sighting) apply(m *Machine) {
 	}
 }
 
-// mayComeFromSpeaker reports whether a frame may be the answer of a speaker whose MAC address is unknown. With IPv4, the Detector finds that out:
-// Linux answers ARP for the addresses of all its links. It answers NDP only for those of the same link.
+// mayComeFromSpeaker reports whether a frame may be the answer of a speaker whose MAC address is
+// unknown. With IPv4, the Detector finds that out: Linux answers ARP for the addresses of all its
+// links. It answers NDP only for those of the same link.
 func (m *Machine) mayComeFromSpeaker(s Sighting) bool {
 	return s.Address.Is6() && m.hasService(s.Address) && m.tracker.HasUnknownMAC(s.Link)
 }
@@ -37,7 +38,7 @@ func (m *Machine) mayComeFromSpeaker(s Sighting) bool {
 func (e Probe) apply(m *Machine) { m.detector.Handle(m.now, conflict.Probe(e)) }
 func (e Asked) apply(m *Machine) { m.detector.Handle(m.now, conflict.Asked(e)) }
 
-// detectConflicts steps the Detector, and adds its actions to those of the Machine. It returns the time of the Detector's next step.
+// detectConflicts steps the Detector, adds its actions, and returns the time of its next step.
 func (m *Machine) detectConflicts() Time {
 	a := m.detector.Step(m.now)
 	m.out.Frames = a.Frames
@@ -59,15 +60,15 @@ func (v conflictView) Watched() (owned, reserved []netip.Addr) {
 		switch {
 		case owner == m.nodes.Self.Name && m.planner.DetectsConflicts(addr):
 			owned = append(owned, addr)
-		case owner == "" && m.planner.DetectsConflicts(addr) && m.isKeeper(addr):
+		case owner == "" && m.planner.DetectsConflicts(addr) && m.watchesUnowned(addr):
 			reserved = append(reserved, addr)
 		}
 	}
 	return owned, reserved
 }
 
-// isKeeper reports whether this node looks after an address while it has no owner.
-func (m *Machine) isKeeper(addr netip.Addr) bool {
+// watchesUnowned reports whether this node detects conflicts for an address without an owner.
+func (m *Machine) watchesUnowned(addr netip.Addr) bool {
 	return slices.ContainsFunc(m.services.index.At(addr), func(key lb.ServiceKey) bool {
 		return m.planner.Keeper(m.services.byKey[key].ServiceEndpoints.Service, addr) == m.nodes.Self.Name
 	})
@@ -79,11 +80,11 @@ func (m *Machine) hasService(a netip.Addr) bool { return len(m.services.index.At
 
 func (v conflictView) Links() []lb.Link { return v.m.tracker.Links() }
 
-func (v conflictView) Networks() []lb.Network { return v.m.nodes.Self.Carries }
+func (v conflictView) Networks() []lb.Network { return v.m.nodes.Self.ForwardsIn }
 
 func (v conflictView) ProbeLinks(a netip.Addr) []string { return v.m.planner.ProbeLinks(a) }
 
-func (v conflictView) CanAsk(a netip.Addr, link string) bool { return v.m.tracker.CanAsk(a, link) }
+func (v conflictView) CanAsk(a netip.Addr, link string) bool { return v.m.tracker.CanResolve(a, link) }
 
 func (v conflictView) NodeWith(mac, source lb.MAC) lb.NodeName {
 	return v.m.tracker.NodeWith(mac, source)
@@ -97,7 +98,7 @@ func (v conflictView) HasSpeaker(name lb.NodeName) bool {
 func (v conflictView) UnidentifiedNodes() iter.Seq[lb.Node] {
 	return func(yield func(lb.Node) bool) {
 		for _, n := range v.m.cluster.View.Nodes {
-			isIdentified := n.Name == v.m.nodes.Self.Name || v.m.tracker.HasToldMACs(n.Name)
+			isIdentified := n.Name == v.m.nodes.Self.Name || v.m.tracker.PublishesMACs(n.Name)
 			if !isIdentified && !yield(n) {
 				return
 			}

@@ -15,9 +15,9 @@ import (
 // the slices of an event, except those of [liveness.Replies], so the caller must not change them.
 type Event any
 
-// Cluster holds the configuration and the Nodes. The first Cluster must come in the same step as all existing Services.
+// Cluster holds the configuration and the Nodes. The first must come in one step with all Services.
 type Cluster struct {
-	// View is the result of [plan.NewView] with the flags of the speaker. The Machine adds speakers, reports and links.
+	// View comes from [plan.NewView] and the flags. The Machine adds speakers, reports and links.
 	View plan.View
 	// Tolerance is how long the other nodes should wait for this node while it is silent.
 	Tolerance time.Duration
@@ -26,10 +26,11 @@ type Cluster struct {
 // Service is a new, changed or deleted Service.
 type Service struct {
 	Key lb.ServiceKey
-	// ServiceEndpoints is nil if the Service was deleted, or Herald does not handle it. The caller keeps the history for its Changes.
+	// ServiceEndpoints is nil if the Service was deleted, or Herald does not handle it. The caller
+	// keeps the history for its Changes.
 	*plan.ServiceEndpoints
-	// Pending means that kube-proxy on this node does not forward to the node's new endpoint yet.
-	Pending bool
+	// ProxyPending means that kube-proxy on this node does not forward to the node's new endpoint yet.
+	ProxyPending bool
 }
 
 // Signs is what the checks of this node show.
@@ -43,8 +44,8 @@ type Pods struct {
 	Restarted bool
 }
 
-// Claim is a gratuitous ARP or unsolicited NA of another machine for an address that this node answers for.
-type Claim struct {
+// GratuitousFrame is another machine's gratuitous ARP or unsolicited NA for an address of this node.
+type GratuitousFrame struct {
 	Address netip.Addr
 	MAC     lb.MAC
 }
@@ -52,7 +53,8 @@ type Claim struct {
 // ProxyAnswer is the result of a ProxyQuestion.
 type ProxyAnswer struct {
 	Node lb.NodeName
-	// Hangs means that the kernel has accepted the connection, and that no answer has come. A closed or filtered port shows nothing.
+	// Hangs means that the kernel has accepted the connection, and that no answer has come. A
+	// closed or filtered port shows nothing.
 	Hangs bool
 }
 
@@ -63,7 +65,7 @@ func (m *Machine) handle(event Event) {
 	case liveness.Links:
 		m.tracker.Handle(e)
 		m.links = e
-		m.services.all = true
+		m.services.allStale = true
 	case liveness.Event:
 		m.tracker.Handle(e)
 	default:
@@ -80,7 +82,7 @@ func (c Cluster) apply(m *Machine) {
 	m.tracker.Handle(liveness.Cluster{Nodes: c.View.Nodes, Pools: c.View.Config.Pools, Tolerance: c.Tolerance})
 	m.grader.SetNodes(c.View.Nodes, m.nodes)
 	m.cluster = &c
-	m.services.all = true
+	m.services.allStale = true
 }
 
 func (s Signs) apply(m *Machine) {
@@ -95,10 +97,10 @@ func (e ProxyAnswer) apply(m *Machine) {
 	m.recheck = m.now
 }
 
-// A node that sends a gratuitous frame is a holder. If gossip does not work, the frame is also the only sign that the fault is at this node, and
-// that the others have taken over.
-func (c Claim) apply(m *Machine) {
+// A node that sends a gratuitous frame is a holder. If gossip does not work, the frame is also the
+// only sign that the fault is at this node, and that the others have taken over.
+func (c GratuitousFrame) apply(m *Machine) {
 	if node := m.tracker.NeighborWith(c.MAC); node != "" {
-		m.holders.Claim(c.Address, node)
+		m.holders.ReceiveGratuitous(c.Address, node)
 	}
 }

@@ -25,8 +25,8 @@ var (
 // saying returns a speaker that publishes signs.
 func saying(name lb.NodeName, s fitness.Signs) liveness.Member {
 	m := member(name, addressesOf[name])
-	m.Report.Signs = grading.TextOf(s)
-	m.Report.Run = 7
+	m.Metadata.Signs = grading.TextOf(s)
+	m.Metadata.Incarnation = 7
 	return m
 }
 
@@ -110,7 +110,7 @@ func TestRoutesDoNotCountWhileASpeakerRanksWithoutThem(t *testing.T) {
 	routed.PodNetwork = fitness.Both(fitness.Routed)
 	f := healthy(podsOn(false, "a", "b", "c"))
 	older := saying("c", routed)
-	older.Report.Signs = "ww----"
+	older.Metadata.Signs = "ww----"
 	f.step(Signs(routed), older)
 	f.step(saying("b", noRoutes))
 	if _, answers := f.answers[ofB]; answers {
@@ -126,14 +126,14 @@ func TestRoutesDoNotCountWhileASpeakerRanksWithoutThem(t *testing.T) {
 func TestSignsDoNotCountWhileAnOlderSpeakerRuns(t *testing.T) {
 	f := healthy(podsOn(false, "a", "b", "c"))
 	released := saying("c", allWork)
-	released.Report.Signs = ""
-	released.Report.Run = 0
+	released.Metadata.Signs = ""
+	released.Metadata.Incarnation = 0
 	f.step(released, saying("b", noTunnel))
 	if len(f.answers) > 0 {
 		t.Errorf("answers %v, although the older speaker elects b", f.answers)
 	}
 	upgraded := saying("c", allWork)
-	upgraded.Report.Run++
+	upgraded.Metadata.Incarnation++
 	f.step(upgraded)
 	f.expectBurst(t, "after the upgrade", lb.PodNetworkFailed)
 }
@@ -224,15 +224,15 @@ func TestASpeakerWithoutTheAPIServerGetsAdvice(t *testing.T) {
 	}
 }
 
-// owning returns the statement of an owner of the address ofB.
-func owning(gives lb.NodeName, counted ...lb.NodeName) *holders.Statement {
-	word := holders.Word{Hold: holders.Certain, Gives: gives, Holders: counted}
-	return &holders.Statement{Seq: 1, Words: []holders.Words{{Word: word, Addresses: []netip.Addr{ofB}}}}
+// owning returns the ClaimSet of an owner of the address ofB.
+func owning(gives lb.NodeName, counted ...lb.NodeName) *holders.ClaimSet {
+	word := holders.Claim{Hold: holders.Certain, NextHop: gives, Holders: counted}
+	return &holders.ClaimSet{Seq: 1, Groups: []holders.ClaimGroup{{Claim: word, Addresses: []netip.Addr{ofB}}}}
 }
 
 func stateOf(name lb.NodeName, s State) Message {
 	s.From = name
-	s.Report = saying(name, allWork).Report
+	s.Metadata = saying(name, allWork).Metadata
 	return Message{State: &s}
 }
 
@@ -241,7 +241,7 @@ func TestASpeakerWithoutTheAPIServerFollowsAdviceUntilItHasCaughtUp(t *testing.T
 	digest := healthy(fresh).digest()
 	f := healthy(podsOn(true, "a"))
 	f.step(Signs(noAPI))
-	f.step(stateOf("c", State{Advice: &Advice{Seq: 2, Digest: digest}, Says: owning("c", "a", "c")}))
+	f.step(stateOf("c", State{Advice: &Advice{Seq: 2, Digest: digest}, Claims: owning("c", "a", "c")}))
 	f.step(stateOf("c", State{Advice: &Advice{Seq: 1, Owned: []netip.Addr{ofB}}}))
 	f.step(Signs(allWork))
 	f.pass(20 * time.Second)
@@ -259,7 +259,7 @@ func TestAnOutdatedHoldStaysEnded(t *testing.T) {
 	f := healthy(podsOn(true, "a"))
 	f.step(Signs(noAPI))
 	f.step(stateOf("c", State{Advice: &Advice{Seq: 1, Outdated: []netip.Addr{ofB}}}))
-	f.step(stateOf("b", State{Says: owning("a", "a")}))
+	f.step(stateOf("b", State{Claims: owning("a", "a")}))
 	f.pass(time.Minute)
 	if len(f.answers) > 0 {
 		t.Errorf("answers %v for a pod that is gone", f.answers)
@@ -269,7 +269,7 @@ func TestAnOutdatedHoldStaysEnded(t *testing.T) {
 func TestARestartOfAnotherSpeakerKeepsItsSigns(t *testing.T) {
 	f := healthy(podsOn(false, "a", "b", "c"))
 	f.step(saying("b", noTunnel))
-	f.step(liveness.Member{Peer: saying("b", allWork).Peer, Report: FirstReport(8)})
+	f.step(liveness.Member{Peer: saying("b", allWork).Peer, Metadata: FirstMetadata(8)})
 	if got := f.Grades().Nodes["b"].Signs; got != noTunnel {
 		t.Errorf("signs %v while the new speaker starts", got)
 	}

@@ -7,24 +7,23 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// A program that runs without a cluster has no Nodes and no EndpointSlices. Its members tell each other what these objects would say. Each member
-// publishes a Label, and Config.Inputs turns all labels into events. That happens within the step, so no election uses outdated labels.
+// A program that runs without a cluster has no Nodes and no EndpointSlices. Its members tell each
+// other what these objects would say. Each member publishes a Label, and Config.Inputs turns all
+// labels into events. That happens within the step, so no election uses outdated labels.
 
 // Label is a short text that this node publishes. The Machine does not look into it.
 type Label string
 
 // Participant is this node, or a node that gossip has found at some time.
 type Participant struct {
-	Name lb.NodeName
-	// Label is the last label of the node.
+	Name  lb.NodeName
 	Label Label
-	// Answers means that the node can answer ARP and NDP requests now.
-	Answers bool
-	// Unheard means that the node answers pings, but its member has fallen silent without having stopped. It hangs, or a firewall drops its gossip.
-	Unheard bool
+	// SpeakerUp means that the node can answer ARP and NDP requests now.
+	SpeakerUp bool
+	// SpeakerSilent is described in [liveness.Node].
+	SpeakerSilent bool
 }
 
-// labels is the state of a program without a cluster.
 type labels struct {
 	// inputs is Config.Inputs, and "participants" its last argument.
 	inputs       func([]Participant) []Event
@@ -44,7 +43,7 @@ func (m *Machine) updateInputs() {
 	}
 	var all []Participant
 	for n := range m.nodes.All {
-		all = append(all, Participant{n.Name, Label(n.Label), n.Speaks, n.Unheard})
+		all = append(all, Participant{n.Name, Label(n.Label), n.SpeakerUp, n.SpeakerSilent})
 	}
 	if slices.Equal(all, m.labels.participants) {
 		return
@@ -59,13 +58,13 @@ func (m *Machine) updateInputs() {
 // Participates reports whether a MAC address belongs to this node, or to a participant that answers.
 func (m *Machine) Participates(mac lb.MAC) bool {
 	n := m.nodes.Node(m.tracker.NodeWith(mac))
-	return n == m.nodes.Self || n != nil && n.Speaks
+	return n == m.nodes.Self || n != nil && n.SpeakerUp
 }
 
-// Participants returns this node, followed by the others. It returns nil unless Config.Inputs is set. The caller must not change the result.
+// Participants returns this node and then the others, read-only. It is nil without Config.Inputs.
 func (m *Machine) Participants() []Participant { return m.labels.participants }
 
-// Connected reports whether this node has evidence that it is not cut off from the network of an address: other nodes or hosts answer there.
+// Connected reports whether other nodes or hosts reply in the network of an address.
 func (m *Machine) Connected(a netip.Addr) bool {
-	return len(m.nodes.Peers) > 0 && !m.tracker.Unheard(a)
+	return len(m.nodes.Peers) > 0 && !m.tracker.LinkSuspect(a)
 }

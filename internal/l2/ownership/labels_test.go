@@ -10,22 +10,22 @@ import (
 
 func TestLabelsReachTheInputsInTheSameStep(t *testing.T) {
 	var got []Participant
-	m := New(Config{Self: liveness.Peer{Name: "a", Addr: netip.MustParseAddrPort("192.0.2.1:7947")}, Run: 1, Inputs: func(all []Participant) []Event {
+	m := New(Config{Self: liveness.Peer{Name: "a", Addr: netip.MustParseAddrPort("192.0.2.1:7947")}, Incarnation: 1, Inputs: func(all []Participant) []Event {
 		got = all
 		return nil
 	}})
-	other := liveness.Member{Peer: liveness.Peer{Name: "b", Addr: netip.MustParseAddrPort("192.0.2.2:7947")}, Report: liveness.Report{Run: 3, Seq: 1, Label: "real"}}
+	other := liveness.Member{Peer: liveness.Peer{Name: "b", Addr: netip.MustParseAddrPort("192.0.2.2:7947")}, Metadata: liveness.Metadata{Incarnation: 3, Seq: 1, Label: "real"}}
 	if a := m.Step(time.Second, Label("own"), other); a.Publish == nil || a.Publish.Label != "own" || len(got) != 2 || got[0].Label != "own" || got[1].Label != "real" {
 		t.Fatalf("published %+v, and the inputs got %+v", a.Publish, got)
 	}
 
-	// Somebody replays a State of an earlier run.
-	m.Step(2*time.Second, Message{State: &State{State: liveness.State{From: "b", Report: liveness.Report{Run: 1, Seq: 9, Label: "replayed"}}}})
+	// Somebody replays a State of an earlier incarnation.
+	m.Step(2*time.Second, Message{State: &State{State: liveness.State{From: "b", Metadata: liveness.Metadata{Incarnation: 1, Seq: 9, Label: "replayed"}}}})
 	m.Step(10 * time.Second)
 	if got[1].Label != "real" {
 		t.Errorf("after a replay: got the label %q, want that from gossip", got[1].Label)
 	}
-	m.Step(time.Minute, Message{State: &State{State: liveness.State{From: "b", Report: liveness.Report{Run: 3, Seq: 2, Label: "newer"}}}})
+	m.Step(time.Minute, Message{State: &State{State: liveness.State{From: "b", Metadata: liveness.Metadata{Incarnation: 3, Seq: 2, Label: "newer"}}}})
 	if got[1].Label != "newer" {
 		t.Errorf("after a replay: got the label %q, want that of the real speaker", got[1].Label)
 	}

@@ -22,11 +22,11 @@ const Never = liveness.Never
 // Config configures a Machine. [liveness.Config] describes the fields that it has, too.
 type Config struct {
 	Self liveness.Peer
-	// Run identifies this run of the speaker. It must not be zero, and should be random.
-	Run                             uint32
+	// Incarnation identifies this speaker process. It must not be zero, and should be random.
+	Incarnation                     uint32
 	Interval, RestartTime, HangTime time.Duration
 	Pings                           liveness.Pings
-	// Inputs returns the events [Cluster] and [Service] for a program without a cluster. It must be pure, and may be nil.
+	// Inputs, if set, returns the events [Cluster] and [Service] without a cluster. It must be pure.
 	Inputs func([]Participant) []Event
 }
 
@@ -39,43 +39,44 @@ type Machine struct {
 	grader   *grading.Grader
 	holders  *holders.Table
 	detector *conflict.Detector
-	// nodes is the View of the tracker, and "demand" what it is told.
+	// nodes is the tracker's output, and "demand" its input.
 	nodes  *liveness.View
 	demand liveness.Demand
-	// newMACs is that of the update in this step.
+	// newMACs names the links of each node whose MAC address has changed in this step.
 	newMACs map[lb.NodeName][]string
-	// runs holds the run of the last speaker of each other node.
-	runs map[lb.NodeName]uint32
+	// incarnations identifies the last speaker of each other node.
+	incarnations map[lb.NodeName]uint32
 
-	// cluster is the last event of its type, and "links" that of Links. The planner combines them with the standing of all nodes.
+	// The planner combines the cluster and the links with the health of all nodes.
 	cluster  *Cluster
 	links    []lb.Link
 	planner  *plan.Planner
 	services services
-	advice   advising
+	advice   adviceState
 	labels   labels
 	// restarted is Pods.Restarted. hasHolders means that the Table has got its first holders.
 	restarted, hasHolders bool
-	// situation is the memory for the argument of Table.Settle.
+	// situation is a buffer that situationOf reuses.
 	situation holders.Situation
 
 	// recheck is the time of the next update, unless the tracker needs one earlier.
 	recheck Time
 }
 
-// FirstReport returns the gossip metadata of a speaker before its first step.
-func FirstReport(run uint32) liveness.Report {
-	return liveness.Report{Unusable: true, Run: run, Signs: grading.TextOf(fitness.Signs{})}
+// FirstMetadata returns the gossip metadata of a speaker before its first step.
+func FirstMetadata(incarnation uint32) liveness.Metadata {
+	return liveness.Metadata{Unusable: true, Incarnation: incarnation, Signs: grading.TextOf(fitness.Signs{})}
 }
 
 // New returns a Machine that knows nothing yet.
 func New(c Config) *Machine {
-	m := &Machine{grader: grading.New(c.Inputs != nil), services: newServices(), runs: map[lb.NodeName]uint32{}}
+	m := &Machine{grader: grading.New(c.Inputs != nil), services: newServices(), incarnations: map[lb.NodeName]uint32{}}
 	m.tracker = liveness.New(liveness.Config{
-		Self: c.Self, FirstReport: FirstReport(c.Run), Interval: c.Interval, Pings: c.Pings, RestartTime: c.RestartTime, HangTime: c.HangTime,
+		Self: c.Self, FirstMetadata: FirstMetadata(c.Incarnation), Interval: c.Interval, Pings: c.Pings,
+		RestartTime: c.RestartTime, HangTime: c.HangTime,
 	})
 	m.nodes = m.tracker.View()
-	m.holders = holders.New(c.Self.Name, m.tracker.NoticeTime())
+	m.holders = holders.New(c.Self.Name, m.tracker.LinkDetectTime())
 	m.detector = conflict.New(conflictView{m})
 	m.advice.given = map[lb.NodeName]*Advice{}
 	m.advice.received = map[lb.NodeName]*Advice{}
@@ -84,7 +85,7 @@ func New(c Config) *Machine {
 	return m
 }
 
-// Step handles the events, and everything that is due at this time. The result is valid until the next call.
+// Step handles the events and all that is due. The result is valid until the next call.
 func (m *Machine) Step(now Time, events ...Event) *Actions {
 	m.now = now
 	m.out.reset()
@@ -100,7 +101,7 @@ func (m *Machine) Step(now Time, events ...Event) *Actions {
 	if m.nodes.Started {
 		m.elect()
 		m.assumeHolders()
-		m.settleAddresses()
+		m.reconcileAddresses()
 		detectorDue := m.detectConflicts()
 		adviceDue := m.advise()
 		next = min(next, m.holders.Next(), detectorDue, adviceDue)
@@ -114,7 +115,7 @@ func (m *Machine) Step(now Time, events ...Event) *Actions {
 func (m *Machine) update() {
 	m.recheck = Never
 	m.tracker.UpdatePeers()
-	m.noteRuns()
+	m.updateIncarnations()
 	changes := m.updateSelf()
 	m.updateInputs()
 	regraded := m.updateGrades()
@@ -122,18 +123,17 @@ func (m *Machine) update() {
 	m.advice.outdated = true
 	m.newMACs = changes.NewMACs
 	if changes.Links {
-		m.holders.QueueUnsettled()
+		m.holders.QueueTransitions()
 	}
-	if changes.Rejoin {
+	if changes.Resyncing {
 		m.services.enqueueAll()
 	}
-	electAll := changes.Gained || regraded || readvised || m.services.all
+	electAll := changes.Improved || regraded || readvised || m.services.allStale
 	if m.nodes.Started && (electAll || len(changes.Nodes) > 0) {
 		m.replan(changes.Nodes, electAll)
 	}
 }
 
-// updateSelf publishes the signs and the label of this node.
 func (m *Machine) updateSelf() liveness.Changes {
 	m.updateCatchUp()
 	told := m.grader.Told()
@@ -144,7 +144,7 @@ func (m *Machine) updateSelf() liveness.Changes {
 		m.out.StatusChanged = true
 	}
 	if m.nodes.Self.Signs != published {
-		m.holders.QueueUnsettled()
+		m.holders.QueueTransitions()
 	}
 	return changes
 }
@@ -182,10 +182,10 @@ func (m *Machine) recheckAt(t Time) {
 // Status is what a speaker reports about its node.
 type Status struct {
 	liveness.Status
-	// Signs are those of this node. WithoutAPI lists the other nodes whose speakers say that they have lost the API server, sorted.
+	// Signs are this node's. WithoutAPI lists the other nodes that have lost the API server, sorted.
 	Signs      fitness.Signs
 	WithoutAPI []lb.NodeName
-	// Conflicts lists the other machines that use addresses of Services. Probed answers the last event [Probe].
+	// Conflicts lists other machines that use addresses of Services. Probed answers the last [Probe].
 	Conflicts []lb.Conflict
 	Probed    lb.ProbeResult
 }

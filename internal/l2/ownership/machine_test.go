@@ -15,8 +15,8 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// The simulator checks how the speakers work together. The tests here cover what it does not vary: speakers of MetalLB, shared
-// addresses, reports for users, and costs.
+// The simulator checks how the speakers work together. The tests here cover what it does not vary:
+// speakers of MetalLB, shared addresses, reports for users, and costs.
 
 // fixture runs the Machine of node a. The nodes b and c have older speakers, which need no exchange.
 type fixture struct {
@@ -50,14 +50,14 @@ func eth(index int, addrs ...string) lb.Link {
 func member(name lb.NodeName, prefixes ...string) liveness.Member {
 	m := liveness.Member{Peer: liveness.Peer{Name: name, Addr: netip.AddrPortFrom(netip.MustParsePrefix(prefixes[0]).Addr(), 7946)}}
 	for i, p := range prefixes {
-		m.Report.Networks = append(m.Report.Networks, plan.Networks([]lb.Link{eth(i, p)})...)
+		m.Metadata.Networks = append(m.Metadata.Networks, plan.Networks([]lb.Link{eth(i, p)})...)
 	}
 	return m
 }
 
 func newFixture(c Config, events ...Event) *fixture {
 	c.Self = liveness.Peer{Name: "a", Addr: netip.MustParseAddrPort("10.0.0.1:7946")}
-	c.Run = 1
+	c.Incarnation = 1
 	c.RestartTime = 30 * time.Second
 	f := &fixture{Machine: New(c), answers: map[netip.Addr]lb.Announcement{}}
 	f.history = map[lb.ServiceKey]*plan.ServiceEndpoints{}
@@ -164,8 +164,8 @@ func TestReportedTakeovers(t *testing.T) {
 	}
 	drain := change(func(v *plan.View) { v.Nodes[1].Excluded = true })
 	die := func(f *fixture) { f.silent = []netip.Addr{ip("10.0.0.2")} }
-	publish := func(r liveness.Report) func(*fixture) {
-		return func(f *fixture) { f.step(liveness.Member{Peer: member("b", "10.0.0.2/16").Peer, Report: r}) }
+	publish := func(r liveness.Metadata) func(*fixture) {
+		return func(f *fixture) { f.step(liveness.Member{Peer: member("b", "10.0.0.2/16").Peer, Metadata: r}) }
 	}
 	for name, tc := range map[string]struct {
 		steps []func(*fixture)
@@ -173,9 +173,9 @@ func TestReportedTakeovers(t *testing.T) {
 	}{
 		"b dies":                  {[]func(*fixture){die}, "gained, burst: memberDead"},
 		"b shuts down":            {[]func(*fixture){func(f *fixture) { f.step(Message{Notice: liveness.Notice{Leaving: "b"}}) }}, "gained, burst: memberLeft"},
-		"its speaker restarts":    {[]func(*fixture){func(f *fixture) { f.step(Message{Notice: liveness.Notice{Leaving: "b", Returns: true}}) }}, "gained: memberLeft"},
+		"its speaker restarts":    {[]func(*fixture){func(f *fixture) { f.step(Message{Notice: liveness.Notice{Leaving: "b", Restarts: true}}) }}, "gained: memberLeft"},
 		"its speaker crashes":     {[]func(*fixture){func(f *fixture) { f.step(liveness.Closed("b")) }}, "gained: memberDead"},
-		"it loses the network":    {[]func(*fixture){publish(member("b", "192.0.2.2/24").Report)}, "gained, burst: noUsableLink"},
+		"it loses the network":    {[]func(*fixture){publish(member("b", "192.0.2.2/24").Metadata)}, "gained, burst: noUsableLink"},
 		"it is cordoned":          {[]func(*fixture){change(func(v *plan.View) { v.Nodes[1].Cordoned = true })}, "gained: "},
 		"it is drained, and dies": {[]func(*fixture){drain, die}, "gained: nodeLabeledExcludeBalancers; burst: memberDead"},
 		"the drain time is 0":     {[]func(*fixture){change(func(v *plan.View) { v.DrainTime = 0 }), drain}, "gained, burst: nodeLabeledExcludeBalancers"},
@@ -203,7 +203,7 @@ func TestReportedTakeovers(t *testing.T) {
 }
 
 func TestAStepNeedsNoInput(t *testing.T) {
-	m := New(Config{Self: liveness.Peer{Name: "a", Addr: netip.MustParseAddrPort("10.0.0.1:7946")}, Run: 1})
+	m := New(Config{Self: liveness.Peer{Name: "a", Addr: netip.MustParseAddrPort("10.0.0.1:7946")}, Incarnation: 1})
 	if a := m.Step(time.Hour); m.Status().Started || len(a.Answer) > 0 {
 		t.Errorf("status %+v and answers %v, although the speaker knows nothing", m.Status(), a.Answer)
 	}
@@ -211,7 +211,7 @@ func TestAStepNeedsNoInput(t *testing.T) {
 
 func TestWithoutGossipAMoveHasNoDrainTime(t *testing.T) {
 	f := threeNodes()
-	f.Machine = New(Config{Self: liveness.Peer{Name: "a"}, Run: 1})
+	f.Machine = New(Config{Self: liveness.Peer{Name: "a"}, Incarnation: 1})
 	f.now = time.Hour
 	f.step(liveness.Links{eth(0, "10.0.0.1/16")}, liveness.Searched{}, Cluster{View: f.view}, web("web", ofB))
 	if len(f.answers) > 0 {

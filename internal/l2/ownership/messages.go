@@ -20,8 +20,8 @@ type Message struct {
 // State is everything that a speaker has to tell another speaker.
 type State struct {
 	liveness.State
-	// Says is nil while the sender starts.
-	Says *holders.Statement `json:"says,omitempty"`
+	// Claims is nil while the sender starts.
+	Claims *holders.ClaimSet `json:"says,omitempty"`
 	// FormerSigns tells a new speaker the last signs of its predecessor, if they were bad.
 	FormerSigns string  `json:"formerSigns,omitempty"`
 	Advice      *Advice `json:"advice,omitempty"`
@@ -31,7 +31,7 @@ type State struct {
 func ParseMessage(text []byte) (m Message, err error) {
 	err = json.Unmarshal(text, &m)
 	if err == nil && m.State != nil {
-		err = m.State.check()
+		err = m.State.validate()
 	}
 	if err != nil {
 		return Message{}, err
@@ -39,14 +39,14 @@ func ParseMessage(text []byte) (m Message, err error) {
 	return m, nil
 }
 
-func (s *State) check() error {
+func (s *State) validate() error {
 	if a := s.Advice; a != nil && max(len(a.Owned), len(a.Kept), len(a.Outdated)) > maxAdvised {
 		return fmt.Errorf("advice has more than %d addresses in a list", maxAdvised)
 	}
-	if s.Says != nil {
-		return errors.Join(s.Check(), s.Says.Check())
+	if s.Claims != nil {
+		return errors.Join(s.Validate(), s.Claims.Validate())
 	}
-	return s.Check()
+	return s.Validate()
 }
 
 func (message Message) apply(m *Machine) {
@@ -58,50 +58,50 @@ func (message Message) apply(m *Machine) {
 	if current := m.tracker.Receive(&s.State); !current {
 		return
 	}
-	m.noteRun(s.From, s.Report.Run)
+	m.setIncarnation(s.From, s.Metadata.Incarnation)
 	if s.FormerSigns != "" && !m.nodes.Started {
 		m.grader.Inherit(m.now, s.FormerSigns)
 	}
 	m.advice.receive(s.From, s.Advice)
-	if s.Says != nil {
-		m.holders.Hear(m.now, s.From, s.Says)
+	if s.Claims != nil {
+		m.holders.Receive(m.now, s.From, s.Claims)
 	}
 }
 
-// stateFor completes the State for another speaker. The first few speakers tell a new one which holders they remember.
+// stateFor completes the State for another speaker. The first few speakers send a new one a snapshot.
 func (m *Machine) stateFor(to *liveness.Node, ofNode *liveness.State) *State {
 	s := &State{State: *ofNode, FormerSigns: grading.Legacy(to), Advice: m.advice.given[to.Name]}
 	if !m.nodes.Started {
 		return s
 	}
-	s.Says = m.holders.StatementFor(to.Name)
-	remembers := func(n *liveness.Node) bool { return n.Speaks && m.holders.HasHeard(n.Name) }
-	if to.Starting && m.isAmongFirst(remembers) {
-		s.Says.Memory = m.holders.Memory()
+	s.Claims = m.holders.ClaimsFor(to.Name)
+	hasSnapshot := func(n *liveness.Node) bool { return n.SpeakerUp && m.holders.HasClaimsOf(n.Name) }
+	if to.Starting && m.isAmongFirst(hasSnapshot) {
+		s.Claims.Snapshot = m.holders.Snapshot()
 	}
 	return s
 }
 
-// noteRuns forgets what speakers have said that have a successor, or whose nodes have been deleted.
-func (m *Machine) noteRuns() {
+// updateIncarnations drops the claims and advice of replaced speakers and of deleted nodes.
+func (m *Machine) updateIncarnations() {
 	for _, n := range m.nodes.Peers {
-		m.noteRun(n.Name, n.Run)
+		m.setIncarnation(n.Name, n.Incarnation)
 	}
-	if len(m.runs) == len(m.nodes.Peers) {
+	if len(m.incarnations) == len(m.nodes.Peers) {
 		return
 	}
-	for name := range m.runs {
+	for name := range m.incarnations {
 		if m.nodes.Node(name) == nil {
-			m.noteRun(name, 0)
-			delete(m.runs, name)
+			m.setIncarnation(name, 0)
+			delete(m.incarnations, name)
 			delete(m.advice.given, name)
 		}
 	}
 }
 
-func (m *Machine) noteRun(name lb.NodeName, run uint32) {
-	if before, known := m.runs[name]; !known || before != run {
-		m.runs[name] = run
+func (m *Machine) setIncarnation(name lb.NodeName, incarnation uint32) {
+	if before, known := m.incarnations[name]; !known || before != incarnation {
+		m.incarnations[name] = incarnation
 		m.holders.Forget(name)
 		delete(m.advice.received, name)
 	}

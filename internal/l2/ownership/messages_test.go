@@ -20,7 +20,7 @@ func TestOldSpeakersAndNewOnesReadEachOther(t *testing.T) {
 		}
 	}
 	for _, text := range []string{`{"unusable":true}`, `{"networks":["eth0 10.0.0.2/16","eth1 ::/0"]}`} {
-		if again, _ := json.Marshal(liveness.ParseReport([]byte(text))); string(again) != text {
+		if again, _ := json.Marshal(liveness.ParseMetadata([]byte(text))); string(again) != text {
 			t.Errorf("%s becomes %s", text, again)
 		}
 	}
@@ -28,7 +28,7 @@ func TestOldSpeakersAndNewOnesReadEachOther(t *testing.T) {
 
 func TestAllSpeakersWithoutSignsAreAlike(t *testing.T) {
 	for _, text := range []string{`{"proxyDown":true}`, `{"run":5,"seq":2}`, "", "not JSON"} {
-		if again, _ := json.Marshal(liveness.ParseReport([]byte(text))); string(again) != "{}" {
+		if again, _ := json.Marshal(liveness.ParseMetadata([]byte(text))); string(again) != "{}" {
 			t.Errorf("%s becomes %s, want an empty report", text, again)
 		}
 	}
@@ -59,7 +59,7 @@ func FuzzMessages(f *testing.F) {
 	f.Fuzz(func(t *testing.T, report, text string) {
 		m, _ := ParseMessage([]byte(text))
 		cluster := threeNodes(web("web", ofB))
-		cluster.step(liveness.Member{Peer: member("b", "10.0.0.2/16").Peer, Report: liveness.ParseReport([]byte(report))})
+		cluster.step(liveness.Member{Peer: member("b", "10.0.0.2/16").Peer, Metadata: liveness.ParseMetadata([]byte(report))})
 		cluster.step(m)
 		for steps := 0; cluster.next <= cluster.now; steps++ {
 			cluster.step()

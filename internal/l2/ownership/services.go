@@ -12,20 +12,19 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// services holds the Services with the results of their elections.
 type services struct {
 	byKey map[lb.ServiceKey]*service
-	// list has the same Services. The order of all results follows it, so that a simulation can be repeated.
+	// list has the same Services. It orders all results, so that a simulation can be repeated.
 	list  []*service
 	index *plan.AddressIndex
-	// byOwner holds the Services whose addresses a node owns. The key "" holds the Services that share an address or need homes, because the loss
-	// of any node can change their election.
+	// byOwner holds the Services whose addresses a node owns. The key "" holds the Services that
+	// share an address or need homes, because the loss of any node can change their election.
 	byOwner map[lb.NodeName]map[*service]struct{}
 	// queue holds the Services that need an election. "all" means that all of them do.
-	queue []*service
-	all   bool
-	// takers holds the nodes that have taken addresses for which this node is elected.
-	takers map[netip.Addr]lb.NodeName
+	queue    []*service
+	allStale bool
+	// preemptors holds the nodes that have taken addresses for which this node is elected.
+	preemptors map[netip.Addr]lb.NodeName
 	// others holds the other nodes while gossip is off.
 	others  map[lb.NodeName]*liveness.Node
 	scratch []*service
@@ -42,12 +41,11 @@ type service struct {
 func newServices() services {
 	return services{
 		byKey: map[lb.ServiceKey]*service{}, index: plan.NewAddressIndex(),
-		takers:  map[netip.Addr]lb.NodeName{},
-		byOwner: map[lb.NodeName]map[*service]struct{}{}, others: map[lb.NodeName]*liveness.Node{},
+		preemptors: map[netip.Addr]lb.NodeName{},
+		byOwner:    map[lb.NodeName]map[*service]struct{}{}, others: map[lb.NodeName]*liveness.Node{},
 	}
 }
 
-// deleted is the verdict about a Service that is gone.
 var deleted = lb.Layer2Verdict{Reason: lb.NotLoadBalancer, Message: plan.WhyDeleted}
 
 func (e Service) apply(m *Machine) {
@@ -115,18 +113,18 @@ func (all *services) owners() (out []lb.NodeName) {
 	return out
 }
 
-// replan makes a new planner, and queues the Services that it may decide differently. If nodes have only lost something, these are the
-// Services whose addresses they own or hold.
+// replan makes a new planner, and queues the Services that it may decide differently. If nodes have
+// only lost something, these are the Services whose addresses they own or hold.
 func (m *Machine) replan(changed []lb.NodeName, electAll bool) {
 	all := &m.services
 	before := m.planner
 	m.planner = plan.New(m.view())
 	m.detector.Handle(m.now, conflict.OwnersChanged{})
-	if before == nil || all.all {
-		m.demand.PlainLinks = m.plainLinks()
+	if before == nil || all.allStale {
+		m.demand.UnnumberedLinks = m.unnumberedLinks()
 		m.recheck = m.now
 	}
-	all.all = false
+	all.allStale = false
 	if electAll || !m.planner.ElectsLike(before) {
 		all.enqueueAll()
 		return
@@ -139,11 +137,10 @@ func (m *Machine) replan(changed []lb.NodeName, electAll bool) {
 	for _, s := range affected {
 		all.enqueue(s)
 	}
-	m.holders.QueueUnsettled()
+	m.holders.QueueTransitions()
 }
 
-// plainLinks returns the value for the field of this name in liveness.Demand.
-func (m *Machine) plainLinks() (names []string) {
+func (m *Machine) unnumberedLinks() (names []string) {
 	for _, l := range m.links {
 		if m.planner.UsesPlainLink(l.Name) {
 			names = append(names, l.Name)
@@ -158,7 +155,6 @@ func (m *Machine) queueAddresses(s *service) {
 	}
 }
 
-// elect elects the owners for the queued Services.
 func (m *Machine) elect() {
 	all := &m.services
 	for _, s := range all.queue {
@@ -221,17 +217,15 @@ func (m *Machine) Verdicts() iter.Seq2[*plan.ServiceEndpoints, lb.Layer2Verdict]
 	}
 }
 
-// election is the result of the election for one address.
 type election struct {
 	// owner is nil if there is no candidate.
 	owner *liveness.Node
-	// services are the Services that the owner serves at the address, or all Services at the address if there is no owner.
+	// services are those that the owner serves at the address, or all there if it has no owner.
 	services []*service
-	// announces means that this node is the owner, and has a link to answer on. "links" is nil for all links.
-	announces bool
-	links     []string
-	// pending means that this node is the owner, but does not forward packets for the address yet.
-	pending bool
+	// These fields are described in [holders.Situation].
+	announces    bool
+	links        []string
+	proxyPending bool
 }
 
 // electionOf sums up the verdicts of the Services at an address. The result is valid until the next call.
@@ -244,10 +238,10 @@ func (m *Machine) electionOf(a netip.Addr) (e election) {
 		if owner == "" {
 			continue
 		}
-		e.owner = m.named(owner)
+		e.owner = m.node(owner)
 		e.services = append(e.services, s)
-		if s.Pending && e.owner == m.nodes.Self {
-			e.pending = true
+		if s.ProxyPending && e.owner == m.nodes.Self {
+			e.proxyPending = true
 		}
 		e.announceAs(s.verdict.Announcements, a)
 		e.announceAs(s.verdict.Unreachable, a)
@@ -268,7 +262,6 @@ func (e election) ownerName() lb.NodeName {
 	return e.owner.Name
 }
 
-// announceAs adds the links of the announcements for an address.
 func (e *election) announceAs(announcements []lb.Announcement, a netip.Addr) {
 	for _, an := range announcements {
 		if an.Address == a {
@@ -290,10 +283,9 @@ func (e *election) announceOn(links []string) {
 	}
 }
 
-// localTraffic reports whether the address has externalTrafficPolicy Local.
 func (e election) localTraffic() bool { return e.services[0].ServiceEndpoints.Service.LocalTraffic }
 
-// podTerminates reports whether the clients have to leave a node, because its last pod of some Service terminates.
+// podTerminates reports whether a node's last pod of some Service terminates.
 func (e election) podTerminates(n *liveness.Node, a netip.Addr) bool {
 	return slices.ContainsFunc(e.services, func(s *service) bool { return s.Terminates(n.Name, e.ownerName(), a) })
 }

@@ -14,19 +14,19 @@ import (
 )
 
 const (
-	// checkTime is how long after the return of a speaker a client may still ask all nodes, because its last check got no answer.
-	// It includes the time to notice that the speaker has stopped again before the next check.
-	checkTime = 3 * time.Second
+	// clientRetryTime is how long after a speaker's return a client may still broadcast, because
+	// its unicast request got no answer. It includes the time to detect that the speaker has
+	// stopped again before the next request.
+	clientRetryTime = 3 * time.Second
 	// ProxyTime is the longest time that kube-proxy may take to start forwarding to a new endpoint.
 	ProxyTime = 15 * time.Second
 )
 
-// RefreshTimes are the times of the frames that Actions.Refresh asks for. The first comes after the bursts of a failover, and after the
-// States of nodes that have just returned.
+// RefreshTimes are the times of the frames that Actions.Refresh asks for. The first comes after the
+// bursts of a failover, and after the States of nodes that have just returned.
 var RefreshTimes = [...]time.Duration{300 * time.Millisecond, 1500 * time.Millisecond}
 
-// settleAddresses lets package holders decide about the addresses that are due.
-func (m *Machine) settleAddresses() {
+func (m *Machine) reconcileAddresses() {
 	due := m.holders.Due(m.now)
 	if len(due) > 0 {
 		m.detector.Handle(m.now, conflict.OwnersChanged{})
@@ -34,7 +34,7 @@ func (m *Machine) settleAddresses() {
 	}
 	for _, addr := range due {
 		e := m.electionOf(addr)
-		r := m.holders.Settle(m.now, addr, m.situationOf(addr, e))
+		r := m.holders.Reconcile(m.now, addr, m.situationOf(addr, e))
 		switch {
 		case !r.Changed:
 		case r.Answer.Address.IsValid():
@@ -48,11 +48,11 @@ func (m *Machine) settleAddresses() {
 		if r.Released {
 			m.detector.Handle(m.now, conflict.Released(addr))
 		}
-		m.setTaker(addr, r.TakenBy)
+		m.setPreemptor(addr, r.TakenBy)
 		m.reportTakeover(addr, e, r)
 	}
-	if m.holders.MustTell(m.now) {
-		m.tracker.AskAll()
+	if m.holders.MustSend(m.now) {
+		m.tracker.SyncAll()
 	}
 }
 
@@ -65,17 +65,17 @@ func (m *Machine) situationOf(addr netip.Addr, e election) *holders.Situation {
 	}
 	s.Exists = true
 	s.Owner = e.ownerName()
-	s.Server = m.serverOf(addr, e)
+	s.Forwarder = m.forwarderOf(addr, e)
 	s.Announces = e.announces
 	s.Links = e.links
-	s.Pending = e.pending
-	s.Unheard = m.tracker.Unheard(addr)
-	s.Quiet = m.nodes.Rejoins
-	s.Deaf = m.nodes.Isolated
+	s.ProxyPending = e.proxyPending
+	s.LinkSuspect = m.tracker.LinkSuspect(addr)
+	s.Resyncing = m.nodes.Resyncing
+	s.Isolated = m.nodes.Isolated
 	var buffer [16]lb.NodeName
-	names := m.holders.Nodes(append(buffer[:0], m.nodes.Self.Name, s.Owner, s.Server), addr)
+	names := m.holders.Nodes(append(buffer[:0], m.nodes.Self.Name, s.Owner, s.Forwarder), addr)
 	for i, name := range names {
-		if n := m.named(name); n != nil && !slices.Contains(names[:i], name) {
+		if n := m.node(name); n != nil && !slices.Contains(names[:i], name) {
 			s.Nodes = append(s.Nodes, m.describe(n, addr, e))
 		}
 	}
@@ -89,7 +89,7 @@ func (m *Machine) describe(n *liveness.Node, addr netip.Addr, e election) holder
 	why := m.failure(n, addr, e)
 	d := holders.Node{
 		Name:       n.Name,
-		Speaks:     n.Speaks,
+		SpeakerUp:  n.SpeakerUp,
 		Reachable:  n.Forwards && why != lb.NoUsableLink && why != lb.MemberDead,
 		Serves:     why == "" && !m.mustLeavePod(n, addr, e),
 		Stale:      grading.LacksAPI(n),
@@ -97,17 +97,17 @@ func (m *Machine) describe(n *liveness.Node, addr netip.Addr, e election) holder
 		UnknownMAC: !m.tracker.KnowsMAC(n.Name, addr),
 	}
 	switch {
-	case d.UnknownMAC: // A stand-in could give no answer at all, so the clients that ask get the owner.
+	case d.UnknownMAC: // no stand-in is possible, so clients that ask get the owner
 	case m.absent(n, addr, e):
-		d.AbsentUntil = Never
+		d.StandInUntil = Never
 	default:
-		d.AbsentUntil = n.BackAt + checkTime
+		d.StandInUntil = n.BackAt + clientRetryTime
 	}
 	return d
 }
 
-// serverOf returns the node that should get the clients. An owner that does not forward packets leaves them to a node that does.
-func (m *Machine) serverOf(addr netip.Addr, e election) lb.NodeName {
+// forwarderOf returns the node that should get the clients: the owner, unless it cannot serve.
+func (m *Machine) forwarderOf(addr netip.Addr, e election) lb.NodeName {
 	if e.owner == nil || !e.localTraffic() || m.canServe(e.owner, addr, e) {
 		return e.ownerName()
 	}
@@ -121,16 +121,17 @@ func (m *Machine) serverOf(addr netip.Addr, e election) lb.NodeName {
 
 // mustLeavePod reports whether the clients of a node have to move, because its last local pod terminates.
 func (m *Machine) mustLeavePod(n *liveness.Node, addr netip.Addr, e election) bool {
-	return !e.pending && !m.missesChanges() && e.podTerminates(n, addr)
+	return !e.proxyPending && !m.missesChanges() && e.podTerminates(n, addr)
 }
 
-// hasNewMAC reports whether a node has just got a new MAC address on the link in the network of an address. If it has no such link, any link counts.
+// hasNewMAC reports whether a node has just got a new MAC address on the link in the network of an
+// address. If it has no such link, any link counts.
 func (m *Machine) hasNewMAC(n *liveness.Node, a netip.Addr) bool {
 	links := m.newMACs[n.Name]
 	if links == nil {
 		return false
 	}
-	for _, network := range slices.Concat(n.Carries, n.Serves.Lost) {
+	for _, network := range slices.Concat(n.ForwardsIn, n.Report.Lost) {
 		if network.Contains(a) {
 			return slices.Contains(links, network.Link)
 		}
@@ -141,11 +142,11 @@ func (m *Machine) hasNewMAC(n *liveness.Node, a netip.Addr) bool {
 // failure returns why a node cannot serve the clients that have its MAC address, or "" if it can.
 func (m *Machine) failure(n *liveness.Node, addr netip.Addr, e election) lb.Reason {
 	if !n.Forwards {
-		return n.WhySilent
+		return n.DownReason
 	}
 	why := m.plannedFailure(n, addr, e)
-	if why == lb.NodeNetworkUnavailable && grading.LacksAPI(m.nodes.Self) && !m.grader.Grades().Older { // the condition may have ended
-		why = ""
+	if why == lb.NodeNetworkUnavailable && grading.LacksAPI(m.nodes.Self) && !m.grader.Grades().Older {
+		why = "" // the condition may have ended
 	}
 	if m.isAdvised() {
 		return m.advisedFailure(n, addr, why)
@@ -153,10 +154,10 @@ func (m *Machine) failure(n *liveness.Node, addr netip.Addr, e election) lb.Reas
 	return why
 }
 
-// plannedFailure returns why a node that forwards packets cannot serve one of the Services at an address, or "".
+// plannedFailure returns why a forwarding node cannot serve some Service at an address, or "".
 func (m *Machine) plannedFailure(n *liveness.Node, addr netip.Addr, e election) lb.Reason {
-	report := n.Serves
-	report.Networks = n.Carries
+	report := n.Report
+	report.Networks = n.ForwardsIn
 	for _, s := range e.services {
 		if why := m.planner.Failure(n.Name, report, e.ownerName(), *s.ServiceEndpoints, addr); why != "" {
 			return why
@@ -165,16 +166,15 @@ func (m *Machine) plannedFailure(n *liveness.Node, addr netip.Addr, e election) 
 	return ""
 }
 
-// absent reports whether a node that forwards the packets for an address has no speaker that answers for the address.
+// absent reports whether a forwarding node has no speaker that answers for an address.
 func (m *Machine) absent(n *liveness.Node, addr netip.Addr, e election) bool {
-	if !n.Speaks {
+	if !n.SpeakerUp {
 		return true
 	}
-	recovering := len(n.Carries) > len(n.Serves.Networks)
-	return recovering && m.planner.Failure(n.Name, n.Serves, e.ownerName(), *e.services[0].ServiceEndpoints, addr) != ""
+	recovering := len(n.ForwardsIn) > len(n.Report.Networks)
+	return recovering && m.planner.Failure(n.Name, n.Report, e.ownerName(), *e.services[0].ServiceEndpoints, addr) != ""
 }
 
-// canServe reports whether a node can serve the clients that have its MAC address.
 func (m *Machine) canServe(n *liveness.Node, addr netip.Addr, e election) bool {
 	return m.failure(n, addr, e) == ""
 }

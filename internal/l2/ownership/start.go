@@ -9,16 +9,19 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// assumeHolders gives a new speaker its first holders. Clients may use any node if speakers have run before, but none of them remembers the holders.
-// They most likely use the node that ranks first among all that have a speaker pod and answer pings.
+// assumeHolders gives a new speaker its first holders. If speakers have run before, but none sends
+// a snapshot, clients may use any node. They most likely use the one that ranks first among all
+// that have a speaker pod and reply to pings.
 func (m *Machine) assumeHolders() {
 	if m.hasHolders {
 		return
 	}
 	m.hasHolders = true
-	remembered := m.holders.Start(m.now)
-	untold := slices.ContainsFunc(m.nodes.Peers, func(n *liveness.Node) bool { return n.Speaks && !m.holders.HasHeard(n.Name) })
-	if remembered || !m.nodes.Gossips || !untold && !m.restarted {
+	hadSnapshot := m.holders.Start(m.now)
+	sentNoClaims := func(n *liveness.Node) bool { return n.SpeakerUp && !m.holders.HasClaimsOf(n.Name) }
+	claimsMissing := slices.ContainsFunc(m.nodes.Peers, sentNoClaims)
+	firstStart := !claimsMissing && !m.restarted
+	if hadSnapshot || !m.nodes.Gossips || firstStart {
 		return
 	}
 	before := plan.New(m.viewBeforeStart())
@@ -33,8 +36,9 @@ func (m *Machine) assumeHolders() {
 			for n := range m.nodes.All {
 				hadSpeaker := n != m.nodes.Self || m.restarted
 				serves := m.canServe(n, addr, e) && !e.podTerminates(n, addr)
-				// If no speaker has noticed failures, nodes that cannot serve count, too: their holds end with a burst.
-				if hadSpeaker && (serves || !untold) && !m.holders.HasHeard(n.Name) {
+				// If no speaker has noticed failures, nodes that cannot serve count, too: their
+				// holds end with a burst.
+				if hadSpeaker && (serves || !claimsMissing) && !m.holders.HasClaimsOf(n.Name) {
 					m.holders.Assume(m.now, addr, n.Name, holders.Maybe)
 				}
 			}
@@ -50,9 +54,9 @@ func (m *Machine) viewBeforeStart() plan.View {
 		v.Speakers = slices.DeleteFunc(v.Speakers, func(n lb.NodeName) bool { return n == m.nodes.Self.Name })
 	}
 	for _, name := range v.Restarting {
-		report := m.nodes.Self.Serves
-		if s := m.nodes.Node(name); s.Carries != nil {
-			report = plan.Report{Networks: s.Carries, Lost: s.Serves.Lost}
+		report := m.nodes.Self.Report
+		if s := m.nodes.Node(name); s.ForwardsIn != nil {
+			report = plan.Report{Networks: s.ForwardsIn, Lost: s.Report.Lost}
 		}
 		v.Speakers = append(v.Speakers, name)
 		v.Reports[name] = report

@@ -13,15 +13,15 @@ import (
 // reportTakeover reports if this node has become the owner, or moves the clients of a failed holder.
 func (m *Machine) reportTakeover(a netip.Addr, e election, r holders.Result) {
 	gained := r.GainedFrom != ""
-	from := m.named(cmp.Or(r.GainedFrom, r.Failed))
+	from := m.node(cmp.Or(r.GainedFrom, r.Failed))
 	if from == nil || from == m.nodes.Self || !gained && !r.Burst {
 		return
 	}
 	t := Takeover{Address: a, From: from.Name, Reason: m.failure(from, a, e), Gained: gained, Burst: r.Burst, Since: m.now}
 	switch {
 	case t.Reason == lb.NodeFrozen:
-	case !from.Speaks:
-		t.Reason = from.WhySilent
+	case !from.SpeakerUp:
+		t.Reason = from.DownReason
 	case t.Reason != "" || from.Name != r.Failed:
 	case m.mustLeavePod(from, a, e):
 		t.Reason = lb.NoLocalEndpoints
@@ -32,9 +32,9 @@ func (m *Machine) reportTakeover(a netip.Addr, e election, r holders.Result) {
 		t.Reason = lb.NodeLabeledExcludeBalancers
 	}
 	if t.Reason == "" {
-		t.Reason = m.doubtAbout(from, a, e)
+		t.Reason = m.fitnessReason(from, a, e)
 	}
-	speakerFailed := (t.Reason == lb.MemberDead || t.Reason == lb.NoSpeaker) && !from.Speaks
+	speakerFailed := (t.Reason == lb.MemberDead || t.Reason == lb.NoSpeaker) && !from.SpeakerUp
 	pathFailed := t.Reason == lb.NoUsableLink && from.PathFailed
 	failedEarlier := gained && (speakerFailed || pathFailed) || t.Reason == lb.NodeFrozen
 	if failedEarlier && from.FailedSince != 0 {
@@ -46,8 +46,8 @@ func (m *Machine) reportTakeover(a netip.Addr, e election, r holders.Result) {
 	}
 }
 
-// doubtAbout returns why a node that can serve its clients gets no new ones, or "".
-func (m *Machine) doubtAbout(n *liveness.Node, a netip.Addr, e election) lb.Reason {
+// fitnessReason returns why a node that can serve its clients gets no new ones, or "".
+func (m *Machine) fitnessReason(n *liveness.Node, a netip.Addr, e election) lb.Reason {
 	for _, s := range e.services {
 		if v := m.planner.Layer2Fitness(n.Name, *s.ServiceEndpoints, a); v.Grade != fitness.Fit {
 			return v.Reason

@@ -10,15 +10,15 @@ import (
 // A node without gossip goes on winning its own elections after another node has taken its
 // addresses. It no longer answers for them, so it must not tell users that it does.
 
-// setTaker records which node has taken an address from this one. "" stands for none.
-func (m *Machine) setTaker(a netip.Addr, taker lb.NodeName) {
+// setPreemptor records which node has taken an address from this one. "" stands for none.
+func (m *Machine) setPreemptor(a netip.Addr, preemptor lb.NodeName) {
 	all := &m.services
-	if all.takers[a] == taker {
+	if all.preemptors[a] == preemptor {
 		return
 	}
-	all.takers[a] = taker
-	if taker == "" {
-		delete(all.takers, a)
+	all.preemptors[a] = preemptor
+	if preemptor == "" {
+		delete(all.preemptors, a)
 	}
 	for _, key := range all.index.At(a) {
 		m.reportVerdict(all.byKey[key])
@@ -29,8 +29,8 @@ func (m *Machine) setTaker(a netip.Addr, taker lb.NodeName) {
 func (m *Machine) reportVerdict(s *service) {
 	v := s.verdict
 	for i, o := range s.verdict.Owners {
-		if taker := m.services.takers[o.Address]; taker != "" {
-			v = takenBy(v, i, taker)
+		if preemptor := m.services.preemptors[o.Address]; preemptor != "" {
+			v = takenBy(v, i, preemptor)
 		}
 	}
 	if v.Equal(s.reported) {
@@ -45,14 +45,14 @@ func (m *Machine) reportVerdict(s *service) {
 }
 
 // takenBy returns a verdict in which another node has the address of v.Owners[i].
-func takenBy(v lb.Layer2Verdict, i int, taker lb.NodeName) lb.Layer2Verdict {
+func takenBy(v lb.Layer2Verdict, i int, preemptor lb.NodeName) lb.Layer2Verdict {
 	v.Owners = slices.Clone(v.Owners)
-	v.Owners[i].Node = taker
+	v.Owners[i].Node = preemptor
 	isTaken := func(an lb.Announcement) bool { return an.Address == v.Owners[i].Address }
 	v.Announcements = slices.DeleteFunc(slices.Clone(v.Announcements), isTaken)
 	if len(v.Announcements) > 0 {
 		return v
 	}
-	message := "node " + string(taker) + " announces the Service"
+	message := "node " + string(preemptor) + " announces the Service"
 	return lb.Layer2Verdict{Reason: lb.NotOwner, Message: message, Owners: v.Owners}
 }

@@ -6,7 +6,6 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// view returns the input of the election.
 func (m *Machine) view() plan.View {
 	grades := m.grader.Grades()
 	v := m.cluster.View
@@ -22,9 +21,9 @@ func (m *Machine) view() plan.View {
 	v.Speakers = make([]lb.NodeName, 0, len(m.nodes.Peers)+1)
 	v.Reports = make(map[lb.NodeName]plan.Report, len(m.nodes.Peers)+1)
 	for n := range m.nodes.All {
-		if n.Speaks {
+		if n.SpeakerUp {
 			v.Speakers = append(v.Speakers, n.Name)
-			v.Reports[n.Name] = n.Serves
+			v.Reports[n.Name] = n.Report
 		} else if n.Forwards && n != m.nodes.Self {
 			v.Restarting = append(v.Restarting, n.Name)
 		}
@@ -32,13 +31,13 @@ func (m *Machine) view() plan.View {
 	return v
 }
 
-// named returns this node or another node, or nil if it is unknown. Without gossip, all nodes count as working, and get an entry on first use.
-func (m *Machine) named(name lb.NodeName) *liveness.Node {
+// node returns nil for an unknown node. Without gossip, each name gets a working node on first use.
+func (m *Machine) node(name lb.NodeName) *liveness.Node {
 	if name == "" || name == m.nodes.Self.Name || m.nodes.Gossips {
 		return m.nodes.Node(name)
 	}
 	if m.services.others[name] == nil {
-		m.services.others[name] = &liveness.Node{Peer: liveness.Peer{Name: name}, Standing: liveness.Standing{Speaks: true, Forwards: true}}
+		m.services.others[name] = &liveness.Node{Peer: liveness.Peer{Name: name}, Health: liveness.Health{SpeakerUp: true, Forwards: true}}
 	}
 	return m.services.others[name]
 }

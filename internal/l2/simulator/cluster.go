@@ -162,7 +162,7 @@ func (w *world) serviceEvent(s *service, namespace string, to *node) ownership.S
 			e.Endpoints = append(e.Endpoints, lb.Endpoint{Node: w.nodes[i].name, Target: target, IPv6: w.IPv6, Serving: true, Terminating: p.terminating})
 		}
 	}
-	return ownership.Service{Key: key, ServiceEndpoints: e, Pending: s.pods[to.index].pending}
+	return ownership.Service{Key: key, ServiceEndpoints: e, ProxyPending: s.pods[to.index].pending}
 }
 
 // permitted reports whether the configuration lets a node announce a Service.

@@ -9,7 +9,7 @@ import (
 
 // gossip is what memberlist knows in one speaker.
 type gossip struct {
-	report liveness.Report
+	report liveness.Metadata
 	// members has an entry for each node.
 	members []member
 	// searching means that the speaker looks for missing speakers right now.
@@ -21,7 +21,7 @@ type gossip struct {
 
 type member struct {
 	listed bool
-	report liveness.Report
+	report liveness.Metadata
 	// pending is the change that gossip is about to notice. Its timer is void unless it has the number "turn".
 	pending change
 	turn    int
@@ -42,10 +42,10 @@ func (w *world) talks(s *speaker, n *node) bool {
 }
 
 // reportFor returns the metadata of a speaker as another speaker sees it.
-func reportFor(reader, writer *speaker) liveness.Report {
+func reportFor(reader, writer *speaker) liveness.Metadata {
 	r := writer.report
 	if reader.old || writer.old {
-		r.Run = 0
+		r.Incarnation = 0
 		r.Seq = 0
 		r.Signs = ""
 	}
@@ -59,7 +59,7 @@ func (w *world) drawChange(s *speaker, n *node) (change, time.Duration) {
 	}
 	m := &s.members[n.index]
 	if w.talks(s, n) {
-		outdated := m.report.Seq != n.speaker.report.Seq || m.report.Run != n.speaker.report.Run
+		outdated := m.report.Seq != n.speaker.report.Seq || m.report.Incarnation != n.speaker.report.Incarnation
 		switch {
 		case m.listed && outdated, !m.listed && s.searching:
 			return learns, w.between(2*ms, 300*ms)
@@ -108,7 +108,7 @@ func (w *world) notice(s *speaker, n *node) {
 	case w.talks(s, n):
 		m.listed = true
 		m.report = n.speaker.report
-		w.deliver(s, liveness.Member{Peer: w.peerOf(n), Report: reportFor(s, n.speaker)})
+		w.deliver(s, liveness.Member{Peer: w.peerOf(n), Metadata: reportFor(s, n.speaker)})
 		if !n.speaker.members[s.node.index].listed {
 			w.notice(n.speaker, s.node)
 		}
@@ -142,7 +142,7 @@ func (w *world) search(s *speaker) {
 
 // gossipFor carries out the actions that need gossip.
 func (w *world) gossipFor(s *speaker, a *ownership.Actions) {
-	for _, p := range a.Probes {
+	for _, p := range a.SpeakerProbes {
 		if !w.talks(s, w.named(p.Name)) {
 			continue
 		}

@@ -134,7 +134,7 @@ func (w *world) sendGratuitous(s *speaker, svc *service) {
 		if answersAll(other.table[svc.index]) {
 			lost := w.drawLoss()
 			if !lost {
-				w.deliver(other, ownership.Claim{Address: svc.address, MAC: mac})
+				w.deliver(other, ownership.GratuitousFrame{Address: svc.address, MAC: mac})
 			}
 		}
 		w.show(other, ownership.Sighting{Address: svc.address, MAC: mac, Source: s.node.ports[link].mac, Broadcast: true})

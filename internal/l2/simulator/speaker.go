@@ -73,9 +73,9 @@ func (w *world) startSpeaker(n *node, delay time.Duration) {
 			w.startSpeaker(n, time.Second)
 			return
 		}
-		config := ownership.Config{Self: w.peerOf(n), Run: 1 + w.random.Uint32()/2, Interval: interval, RestartTime: restartTime}
+		config := ownership.Config{Self: w.peerOf(n), Incarnation: 1 + w.random.Uint32()/2, Interval: interval, RestartTime: restartTime}
 		s := &speaker{node: n, machine: ownership.New(config), old: n.runsOld, began: w.now, wake: w.now, next: w.now}
-		s.gossip = gossip{members: make([]member, len(w.nodes)), report: ownership.FirstReport(config.Run)}
+		s.gossip = gossip{members: make([]member, len(w.nodes)), report: ownership.FirstMetadata(config.Incarnation)}
 		pods := ownership.Pods{Restarted: n.hadSpeaker}
 		for _, other := range w.nodes {
 			pods.Peers = append(pods.Peers, w.peerOf(other))
@@ -108,7 +108,7 @@ func (w *world) stopSpeaker(n *node, successor time.Duration) {
 // leave stops a speaker in the normal way.
 func (w *world) leave(n *node, returns bool, successor time.Duration) {
 	s := n.speaker
-	w.broadcast(s, ownership.Message{Notice: liveness.Notice{Leaving: n.name, Returns: returns}})
+	w.broadcast(s, ownership.Message{Notice: liveness.Notice{Leaving: n.name, Restarts: returns}})
 	s.leaving = true
 	w.after(500*ms, func() {
 		if n.speaker == s {

@@ -76,7 +76,7 @@ type results struct {
 	layer2 []ownership.Verdict
 	moves  []takeover
 	status *ownership.Status
-	// reunited is that of [ownership.Actions].
+	// reunited is the field Reconnected of [ownership.Actions].
 	reunited bool
 	bgp      []BGPChange
 	// bgpComplete means that the round has decided about all Services.

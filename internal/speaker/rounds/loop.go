@@ -131,7 +131,7 @@ func (l *Loop) round(ctx context.Context) (err error) {
 	var events []ownership.Event
 	for key := range services {
 		if _, named := changed.services[key]; named || first {
-			events = append(events, ownership.Service{Key: key, ServiceEndpoints: l.decisions.history.withChanges(key), Pending: l.services.rules.IsMissing(key)})
+			events = append(events, ownership.Service{Key: key, ServiceEndpoints: l.decisions.history.withChanges(key), ProxyPending: l.services.rules.IsMissing(key)})
 		}
 	}
 	if changed.regraded || first {

@@ -9,7 +9,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// On a busy machine, the states of the other speakers can arrive a second after their pings. Here, they never do.
+// On a busy machine, the states of the other speakers can arrive a second after their pings. Here,
+// they never do.
 func TestANodeThatWasAloneSendsNoGratuitousFrameWhenTheOthersReturn(t *testing.T) {
 	b, c := ip("10.0.0.2"), ip("10.0.0.3")
 	for name, tc := range map[string]struct {
@@ -39,7 +40,7 @@ func TestANodeThatWasAloneSendsNoGratuitousFrameWhenTheOthersReturn(t *testing.T
 			}
 
 			f.pass(3 * time.Second)
-			if f.nodes.Rejoins {
+			if f.nodes.Resyncing {
 				t.Error("the node still keeps quiet after 3 s")
 			}
 		})
