@@ -37,5 +37,5 @@
 //	compare.go   Which grade follows?
 //	findings.go  What are people told?
 //	harm.go      Do the clients of a node fail, whether or not another node is better?
-//	legacy.go    How do older speakers judge?
+//	legacy.go    How do the speakers of MetalLB and of the last release judge?
 package fitness

@@ -25,7 +25,7 @@ type Node struct {
 	NetworkUnavailable, NetworkLost bool
 	// Frozen means that the node's kernel answers, but neither its speaker nor its proxy does. Its pods then probably hang, too.
 	Frozen bool
-	// conditionSuffices means that NetworkLost needs no second sign. See [Node.AsReleased].
+	// conditionSuffices means that NetworkLost needs no second sign. See [Node.AsMetalLB].
 	conditionSuffices bool
 }
 

@@ -80,7 +80,7 @@ func (c Cluster) current(by []Announcer, svc lb.Service) (out []Announcer) {
 		if isFormer || a.Second && !hasSecond || c.Stopped[a.Node] {
 			continue
 		}
-		a.Unannounced = slices.Concat(a.Unannounced, c.Survey.unseen(a.Node, svc))
+		a.Unannounced = slices.Clip(a.Unannounced) // the caller shares the list
 		switch {
 		case a.Second:
 			a.Unannounced = append(a.Unannounced, lb.SkippedAddress{Address: svc.Addresses[0]})

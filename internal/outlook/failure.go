@@ -94,7 +94,7 @@ func (s Survey) unfit(svc plan.ServiceEndpoints, e Entrance) map[lb.NodeName]str
 		return nil
 	}
 	out := map[lb.NodeName]string{}
-	comparison := fitness.Compare(s.Graded, e.Nodes, demandOf(svc, e.Address))
+	comparison := fitness.Compare(s.Known, e.Nodes, demandOf(svc, e.Address))
 	for _, node := range e.Nodes {
 		if v := comparison.Of(node); v.Grade == fitness.Unfit {
 			out[node] = v.Text

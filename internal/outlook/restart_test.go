@@ -13,7 +13,7 @@ import (
 // The report of a speaker is deleted with its pod.
 func TestAFaultOutlastsTheRestartOfItsSpeaker(t *testing.T) {
 	reportOf := func(podNetwork fitness.Evidence) report.Node {
-		return report.Node{Typed: true, Links: &report.Links{}, Signs: fitness.Signs{Proxy: fitness.Works, PodNetwork: fitness.Both(podNetwork)}}
+		return report.Node{Links: &report.Links{}, Signs: fitness.Signs{Proxy: fitness.Works, PodNetwork: fitness.Both(podNetwork)}}
 	}
 	inputWith := func(r report.Node, ready bool) Input {
 		return Input{
@@ -30,7 +30,7 @@ func TestAFaultOutlastsTheRestartOfItsSpeaker(t *testing.T) {
 		want  fitness.Signs
 	}{
 		"no report yet":           {missing, 10 * time.Second, fitness.Signs{PodNetwork: fitness.Both(fitness.Failed)}},
-		"no result yet":           {inputWith(report.Node{Typed: true}, true), 10 * time.Second, fitness.Signs{PodNetwork: fitness.Both(fitness.Failed)}},
+		"no result yet":           {inputWith(report.Node{}, true), 10 * time.Second, fitness.Signs{PodNetwork: fitness.Both(fitness.Failed)}},
 		"the check works again":   {inputWith(reportOf(fitness.Works), true), time.Second, reportOf(fitness.Works).Signs},
 		"an earlier release":      {inputWith(report.Node{Links: &report.Links{}}, true), time.Second, fitness.Signs{}},
 		"the node is down":        {inputWith(report.Node{}, false), time.Second, fitness.Signs{}},

@@ -36,15 +36,13 @@ type Input struct {
 
 // Survey is what an observer knows about the nodes at one moment. It is immutable, and the zero value knows of no fault.
 type Survey struct {
-	// Known holds all evidence that is current. Graded holds the part that the speakers go by.
-	Known, Graded fitness.Nodes
+	// Known holds all evidence that is current.
+	Known fitness.Nodes
 	// Dead has only the dead nodes, and WithoutAPI only the living ones that have lost the API server.
 	Dead, WithoutAPI map[lb.NodeName]bool
 	// unforwarded has the messages about the networks whose packets a node does not forward.
 	unforwarded map[lb.NodeName][]unforwarded
 	troubled    bool
-	// released lists the speakers that are as old as commit 3a6cdd68, sorted.
-	released []lb.NodeName
 }
 
 type unforwarded struct {
@@ -108,23 +106,12 @@ func (o *Observer) Observe(in Input, now fitness.Time) Survey {
 			n.APIKnownUntil -= hearsayLag
 		}
 		s.Known[name] = n
-		if r.Links != nil && !r.Typed {
-			s.released = append(s.released, name)
-		}
 		for _, u := range r.Unforwarded {
 			s.unforwarded[name] = append(s.unforwarded[name], unforwardedOf(r, u))
 		}
 	}
 	o.records = records
 	o.faults = faults
-	s.Graded = s.Known
-	slices.Sort(s.released)
-	if len(s.released) > 0 {
-		s.Graded = fitness.Nodes{}
-		for name, n := range s.Known {
-			s.Graded[name] = n.AsReleased()
-		}
-	}
 	s.troubled = len(s.Dead) > 0 || hasFinding(s.Known)
 	return s
 }
@@ -196,20 +183,9 @@ func (s Survey) IsTroubled() bool { return s.troubled }
 // IsCalm reports whether [Survey.Failure] blames no node for any Service.
 func (s Survey) IsCalm() bool { return !s.troubled && len(s.unforwarded) == 0 }
 
-// unseen returns the addresses of a Service that the speaker of a node does not announce, although its status does not list them as unannounced.
-func (s Survey) unseen(node lb.NodeName, svc lb.Service) (out []lb.SkippedAddress) {
-	for _, a := range svc.Addresses {
-		if slices.Contains(s.released, node) && !plan.ReleasedSpeakerSees(svc, a) {
-			out = append(out, plan.TooOld(node, a))
-		}
-	}
-	return out
-}
-
 // AddTo returns a view that ranks the nodes as the speakers do. They go by gossip, so a node that is not Ready may still take part.
 func (s Survey) AddTo(v plan.View) plan.View {
-	v.Fitness = s.Graded
-	v.OneOwner = v.OneOwner || len(s.released) > 0
+	v.Fitness = s.Known
 	if v.Speakers == nil {
 		return v
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Conditions returns the conditions that show a report to people, and to controllers of 3a6cdd68. They have no times.
+// Conditions returns the conditions that show a report to people. They have no times.
 func Conditions(n Node) []metav1.Condition {
 	return append(problemConditions(n), factConditions(n)...)
 }
@@ -122,7 +122,7 @@ func describeSilence(s lb.Silence) string {
 }
 
 func describeChecks(n Node) (lines []string) {
-	if s := n.Signs; s != fitness.ReleasedSigns(n.ProxyDown) {
+	if s := n.Signs; s != (fitness.Signs{}) {
 		lines = append(lines, "kube-proxy: "+describeEvidence(s.Proxy), "API server: "+describeEvidence(s.API), "pod network: "+describeEvidence(s.AnyPodNetwork()))
 	}
 	if len(n.WithoutAPI) > 0 {

@@ -4,34 +4,29 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"slices"
 	"strings"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/fitness"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
+// NoFields is [Node.Unread] for a speaker of Herald whose object has only conditions.
+const NoFields = "status.node is missing: apply the CRDs of this version, and finish the upgrade"
+
 // Decode returns the report in a speaker's ConfigurationState.
 func Decode(state *v1beta1.ConfigurationState) Node {
 	var n Node
 	if state.Status.Node != nil {
 		n = decodeFields(state.Status.Node)
-		n.Typed = !isTakenOver(state)
-	} else {
-		n = parseConditions(state.Status.Conditions)
+	} else if meta.FindStatusCondition(state.Status.Conditions, string(lb.Connected)) != nil {
+		n.Unread = NoFields // MetalLB writes no such condition
 	}
 	n.Problems = problemsIn(state.Status.Conditions)
 	return n
-}
-
-// isTakenOver reports whether status.node comes from an earlier pod. After a rollback, the field stays until a condition changes.
-func isTakenOver(state *v1beta1.ConfigurationState) bool {
-	isAuthor := func(owner metav1.OwnerReference) bool { return owner.Name == state.Status.Node.Pod }
-	return len(state.OwnerReferences) > 0 && !slices.ContainsFunc(state.OwnerReferences, isAuthor)
 }
 
 func decodeFields(in *v1beta1.NodeReport) Node {
@@ -52,7 +47,6 @@ func decodeFields(in *v1beta1.NodeReport) Node {
 	n.NonStrictARP = in.NonStrictARP
 	n.GossipAddressLost = in.GossipAddressLost
 	n.WithoutAPI = decodeList(d, "nodesWithoutAPIServer", in.NodesWithoutAPIServer, decodeNodeName)
-	n.Signs = fitness.ReleasedSigns(in.ProxyDown)
 	if s := in.Signs; s != nil {
 		n.Signs = decodeSigns(s)
 	}
@@ -164,7 +158,7 @@ func decodeSigns(in *v1beta1.SignsReport) fitness.Signs {
 	s.ProxyStalled.IPv6 = in.ProxyStalledIPv6
 	s.PodNetwork.IPv4 = fitness.Evidence(in.PodNetworkIPv4)
 	s.PodNetwork.IPv6 = fitness.Evidence(in.PodNetworkIPv6)
-	if s.PodNetwork == fitness.Both(fitness.Unchecked) { // an older speaker, or an older CRD
+	if s.PodNetwork == fitness.Both(fitness.Unchecked) { // stored by an earlier release
 		s.PodNetwork = fitness.Both(fitness.Evidence(in.PodNetwork))
 	}
 	return s

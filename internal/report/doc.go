@@ -11,11 +11,9 @@
 //   - Decoding skips an invalid entry and names it in [Node.Unread], which the controller logs.
 //   - A new [Version] only adds fields. To change what a field means, add another one, and fill both for as long as the older release can run
 //     beside the newer. So a reader uses all fields that it knows of a newer report, and says in [Node.Unread] that there may be more.
-//   - Conditions repeat the report for people. Commit 3a6cdd68 has no fields and parses these conditions, so their wording is fixed for as long
-//     as that commit is in the upgrade path. New facts get new lines, which it skips.
-//   - A report without status.node is read from its conditions, and its speaker gets requests in an annotation. That is the case for a speaker of
-//     3a6cdd68, and for any speaker while the CRD is older than the programs. Such a report has only the facts that 3a6cdd68 knew, and its speaker
-//     probes at the pace Prompt.
+//   - Conditions repeat the report for people. Only the messages of problems are read from them.
+//   - Without status.node, the speaker counts as running, and nothing is known about its node. That
+//     is the case for MetalLB, for early releases, and while the CRD is older than the programs.
 //
 // # Files
 //
@@ -25,7 +23,7 @@
 //	conditions.go  What do the conditions say?
 //	controller.go  What does the controller report?
 //	request.go     How does a request for a probe travel?
-//	legacy.go      How are the texts of earlier releases read? testdata has objects that 3a6cdd68 wrote.
+//	legacy.go      How are missing guards read without status.controller?
 //
 // To add a fact, add it to [Node] and to api/v1beta1/nodereport.go, convert it in encode.go and decode.go, and raise [Version].
 package report

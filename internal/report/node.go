@@ -23,7 +23,7 @@ type Node struct {
 	NonStrictARP bool
 	// GossipAddressLost means that no link has the address that gossip uses.
 	GossipAddressLost bool
-	// Signs are the results of the speaker's checks. A speaker of 3a6cdd68 only says whether kube-proxy has failed.
+	// Signs are the results of the speaker's checks.
 	Signs fitness.Signs
 	// WithoutAPI lists the other nodes whose speakers have lost the API server.
 	WithoutAPI []lb.NodeName
@@ -43,8 +43,6 @@ type Node struct {
 	// ProxyDown.
 	Problems map[lb.Reason][]string
 
-	// Typed means that the speaker writes status.node, so it reads spec.probe. Only [Decode] sets it.
-	Typed bool
 	// Unread says what [Decode] could not read. It is empty if it has read everything.
 	Unread string
 }

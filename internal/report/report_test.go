@@ -60,7 +60,6 @@ func everything() report.Node {
 			lb.NetworksLost:      {"no connection on eth1 2001:db8::/64"},
 			lb.ForwardingOff:     {"these sysctls are 0: net.ipv4.conf.eth0.forwarding, net.ipv6.conf.all.forwarding"},
 		},
-		Typed: true,
 	}
 }
 
@@ -100,14 +99,14 @@ func wantReport(t *testing.T, got, want report.Node) {
 func TestReportsSurvive(t *testing.T) {
 	for _, n := range []report.Node{
 		everything(),
-		{Typed: true},
-		{Typed: true, NonStrictARP: true},
-		{Typed: true, GossipAddressLost: true},
-		{Typed: true, Signs: fitness.Signs{ProxyStalled: fitness.ByFamily[bool]{IPv6: true}, PodNetwork: fitness.ByFamily[fitness.Evidence]{IPv4: fitness.Works, IPv6: fitness.Failed}}},
-		{Typed: true, Signs: fitness.Signs{Proxy: fitness.Silent, API: fitness.Works, PodNetwork: fitness.Both(fitness.Failed)}, WithoutAPI: []lb.NodeName{"b", "c"}},
-		{Typed: true, Probe: &lb.ProbeResult{}},
-		{Typed: true, Probe: &lb.ProbeResult{ID: math.MaxUint64}},
-		{Typed: true, Links: &report.Links{Networks: []lb.Network{}}, Problems: map[lb.Reason][]string{lb.NoUsableLink: {"the node has no usable network interface"}}},
+		{},
+		{NonStrictARP: true},
+		{GossipAddressLost: true},
+		{Signs: fitness.Signs{ProxyStalled: fitness.ByFamily[bool]{IPv6: true}, PodNetwork: fitness.ByFamily[fitness.Evidence]{IPv4: fitness.Works, IPv6: fitness.Failed}}},
+		{Signs: fitness.Signs{Proxy: fitness.Silent, API: fitness.Works, PodNetwork: fitness.Both(fitness.Failed)}, WithoutAPI: []lb.NodeName{"b", "c"}},
+		{Probe: &lb.ProbeResult{}},
+		{Probe: &lb.ProbeResult{ID: math.MaxUint64}},
+		{Links: &report.Links{Networks: []lb.Network{}}, Problems: map[lb.Reason][]string{lb.NoUsableLink: {"the node has no usable network interface"}}},
 	} {
 		wantReport(t, report.Decode(stored(t, n)), n)
 	}
@@ -144,12 +143,10 @@ func TestInvalidEntriesAreSkippedAndNamed(t *testing.T) {
 	wantReport(t, report.Decode(state), want)
 }
 
-// An older speaker leaves status.node alone while the conditions are those that it would write.
-func TestTheFieldsOfAnEarlierPodPromiseNothing(t *testing.T) {
-	state := stored(t, everything())
-	state.OwnerReferences[0].Name = "speaker-older"
-	if report.Decode(state).Typed {
-		t.Error("the older speaker would get its requests in spec.probe")
+// A controller of 6f22d6bf writes spec.probe only if the report names the owner of the object.
+func TestAReportNamesItsPod(t *testing.T) {
+	if got := stored(t, report.Node{}).Status.Node.Pod; got != "speaker-x" {
+		t.Errorf("the report names the pod %q", got)
 	}
 }
 
@@ -230,14 +227,16 @@ func TestTheInboxPassesEachNewRequestOnce(t *testing.T) {
 		{"the highest ID", report.RequestPatch(request(math.MaxInt64, lb.Measured)), []lb.ProbeRequest{request(math.MaxInt64, lb.Measured)}},
 		{"a lower ID", report.RequestPatch(request(2, lb.AtRest)), []lb.ProbeRequest{request(2, lb.AtRest)}},
 		{"the same again", report.RequestPatch(request(2, lb.AtRest)), nil},
-		{"an annotation", report.LegacyRequestPatch(request(3, lb.AtRest)), []lb.ProbeRequest{request(3, lb.Prompt)}},
-		{"its removal", report.LegacyRemovalPatch(), nil},
 		{"a pace of a later version", []byte(`{"spec": {"probe": {"id": 4, "addresses": ["192.0.2.1", "2001:db8::1"], "pace": "New"}}}`), []lb.ProbeRequest{request(4, lb.Prompt)}},
 		{"an invalid address", []byte(`{"spec": {"probe": {"id": 5, "addresses": ["192.0.2.1", "x"]}}}`), nil},
-		{"no addresses", []byte(`{"metadata": {"annotations": {"metallb.io/probe": "6"}}}`), nil},
-		{"too many addresses", []byte(`{"metadata": {"annotations": {"metallb.io/probe": "7 ::1` + strings.Repeat(",::1", lb.MaxProbes) + `"}}}`), nil},
+		{"no addresses", []byte(`{"spec": {"probe": {"id": 6}}}`), nil},
+		{"too many addresses", []byte(`{"spec": {"probe": {"id": 7, "addresses": ["::1"` + strings.Repeat(`,"::1"`, lb.MaxProbes) + `]}}}`), nil},
 	} {
-		if got := inbox.Take(fromJSON[v1beta1.ConfigurationState](t, step.object)); !reflect.DeepEqual(got, step.want) {
+		var got []lb.ProbeRequest
+		if r, isNew := inbox.Take(fromJSON[v1beta1.ConfigurationState](t, step.object)); isNew {
+			got = append(got, r)
+		}
+		if !reflect.DeepEqual(got, step.want) {
 			t.Errorf("%s: got %v, want %v", step.name, got, step.want)
 		}
 	}

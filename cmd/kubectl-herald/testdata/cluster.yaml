@@ -52,6 +52,10 @@ apiVersion: metallb.io/v1beta1
 kind: ConfigurationState
 metadata: {namespace: metallb-system, name: speaker-node1, labels: {metallb.io/component-type: speaker, metallb.io/node-name: node1}}
 status:
+  node:
+    version: 4
+    links: {networks: [{interface: eth0, prefix: "192.168.10.0/24"}, {interface: eth0, prefix: "fd00:10::/64"}]}
+    signs: {proxy: works, apiServer: works, podNetwork: works}
   result: Valid
   conditions:
   - {type: configReconcilerValid, status: "True", reason: Reconciled, message: "", lastTransitionTime: "2026-07-20T09:00:00Z"}
@@ -61,6 +65,10 @@ apiVersion: metallb.io/v1beta1
 kind: ConfigurationState
 metadata: {namespace: metallb-system, name: speaker-node2, labels: {metallb.io/component-type: speaker, metallb.io/node-name: node2}}
 status:
+  node:
+    version: 4
+    links: {networks: [{interface: eth0, prefix: "192.168.10.0/24"}, {interface: eth0, prefix: "fd00:10::/64"}]}
+    signs: {proxy: works, apiServer: works, podNetwork: works}
   result: Valid
   conditions:
   - {type: configReconcilerValid, status: "True", reason: Reconciled, message: "", lastTransitionTime: "2026-07-20T09:00:00Z"}
@@ -70,6 +78,10 @@ apiVersion: metallb.io/v1beta1
 kind: ConfigurationState
 metadata: {namespace: metallb-system, name: speaker-node3, labels: {metallb.io/component-type: speaker, metallb.io/node-name: node3}}
 status:
+  node:
+    version: 4
+    links: {networks: [{interface: eth0, prefix: "192.168.10.0/24"}, {interface: eth0, prefix: "fd00:10::/64"}]}
+    signs: {proxy: works, apiServer: works, podNetwork: works}
   result: Valid
   conditions:
   - {type: configReconcilerValid, status: "True", reason: Reconciled, message: "", lastTransitionTime: "2026-07-20T09:00:00Z"}

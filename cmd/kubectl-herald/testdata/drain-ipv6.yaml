@@ -20,9 +20,13 @@ endpoints: [{addresses: ["fd00:244:1::5"], nodeName: node1}]
 apiVersion: metallb.io/v1beta1
 kind: ConfigurationState
 metadata: {namespace: metallb-system, name: speaker-node1}
-status: {conditions: [{type: connected, status: "True", reason: Connected, message: "eth0 192.168.10.0/24", lastTransitionTime: "2026-07-20T09:00:00Z"}]}
+status:
+  node:
+    links: {networks: [{interface: eth0, prefix: "192.168.10.0/24"}]}
 ---
 apiVersion: metallb.io/v1beta1
 kind: ConfigurationState
 metadata: {namespace: metallb-system, name: speaker-node3}
-status: {conditions: [{type: connected, status: "True", reason: Connected, message: "eth0 192.168.10.0/24", lastTransitionTime: "2026-07-20T09:00:00Z"}]}
+status:
+  node:
+    links: {networks: [{interface: eth0, prefix: "192.168.10.0/24"}]}

@@ -2,9 +2,13 @@
 apiVersion: metallb.io/v1beta1
 kind: ConfigurationState
 metadata: {namespace: metallb-system, name: speaker-node1}
-status: {conditions: [{type: connected, status: "True", reason: Connected, message: "eth1 192.168.40.0/24", lastTransitionTime: "2026-07-20T09:00:00Z"}]}
+status:
+  node:
+    links: {networks: [{interface: eth1, prefix: "192.168.40.0/24"}]}
 ---
 apiVersion: metallb.io/v1beta1
 kind: ConfigurationState
 metadata: {namespace: metallb-system, name: speaker-node3}
-status: {conditions: [{type: connected, status: "True", reason: Connected, message: "eth1 192.168.40.0/24", lastTransitionTime: "2026-07-20T09:00:00Z"}]}
+status:
+  node:
+    links: {networks: [{interface: eth1, prefix: "192.168.40.0/24"}]}

@@ -4,16 +4,18 @@ apiVersion: metallb.io/v1beta1
 kind: ConfigurationState
 metadata: {namespace: metallb-system, name: speaker-node1}
 status:
+  node:
+    links: {networks: [{interface: eth0, prefix: "192.168.10.0/24"}]}
   conditions:
-  - {type: connected, status: "True", reason: Connected, message: 'eth0 192.168.10.0/24', lastTransitionTime: "2026-07-20T09:00:00Z"}
   - {type: speakersUnreachable, status: "True", reason: SpeakersUnreachable, message: 'no answer on port 7946/TCP from the speakers on node3', lastTransitionTime: "2026-07-20T09:00:00Z"}
 ---
 apiVersion: metallb.io/v1beta1
 kind: ConfigurationState
 metadata: {namespace: metallb-system, name: speaker-node2}
 status:
+  node:
+    links: {networks: [{interface: eth0, prefix: "192.168.10.0/24"}]}
   conditions:
-  - {type: connected, status: "True", reason: Connected, message: 'eth0 192.168.10.0/24', lastTransitionTime: "2026-07-20T09:00:00Z"}
   - {type: statusContested, status: "True", reason: StatusContested, message: 'other nodes announce the same Services as this node: node3', lastTransitionTime: "2026-07-20T09:00:00Z"}
 ---
 apiVersion: metallb.io/v1beta1

@@ -8,8 +8,8 @@ apiVersion: metallb.io/v1beta1
 kind: ConfigurationState
 metadata: {namespace: metallb-system, name: speaker-node1}
 status:
-  conditions:
-  - {type: connected, status: "True", reason: Connected, message: "eth0 192.168.10.0/24, eth0 2001:db8::/64", lastTransitionTime: "2026-07-20T09:00:00Z"}
+  node:
+    links: {networks: [{interface: eth0, prefix: "192.168.10.0/24"}, {interface: eth0, prefix: "2001:db8::/64"}]}
 ---
 apiVersion: v1
 kind: Node
@@ -20,8 +20,8 @@ apiVersion: metallb.io/v1beta1
 kind: ConfigurationState
 metadata: {namespace: metallb-system, name: speaker-node2}
 status:
-  conditions:
-  - {type: connected, status: "True", reason: Connected, message: "eth0 192.168.10.0/24, eth0 2001:db8::/64", lastTransitionTime: "2026-07-20T09:00:00Z"}
+  node:
+    links: {networks: [{interface: eth0, prefix: "192.168.10.0/24"}, {interface: eth0, prefix: "2001:db8::/64"}]}
 ---
 apiVersion: metallb.io/v1beta1
 kind: ConfigurationState

@@ -25,6 +25,6 @@ apiVersion: metallb.io/v1beta1
 kind: ConfigurationState
 metadata: {namespace: metallb-system, name: speaker-node1}
 status:
-  conditions:
-  - {type: connected, status: "True", reason: Connected, message: "eth0 192.168.10.0/24, eth0 fd00:10::/64, eth1 192.168.40.0/24", lastTransitionTime: "2026-07-20T09:00:00Z"}
-  - {type: host, status: "True", reason: Host, message: "network eth0 192.168.10.0/24\nnetwork eth0 fd00:10::/64", lastTransitionTime: "2026-07-20T09:00:00Z"}
+  node:
+    host: {networks: [{interface: eth0, prefix: "192.168.10.0/24"}, {interface: eth0, prefix: "fd00:10::/64"}]}
+    links: {networks: [{interface: eth0, prefix: "192.168.10.0/24"}, {interface: eth0, prefix: "fd00:10::/64"}, {interface: eth1, prefix: "192.168.40.0/24"}]}

@@ -8,8 +8,8 @@ apiVersion: metallb.io/v1beta1
 kind: ConfigurationState
 metadata: {namespace: metallb-system, name: speaker-node1}
 status:
-  conditions:
-  - {type: connected, status: "True", reason: Connected, message: "eth0 0.0.0.0/0, eth0 2001:db8:1::/64", lastTransitionTime: "2026-07-20T09:00:00Z"}
+  node:
+    links: {networks: [{interface: eth0, prefix: "0.0.0.0/0"}, {interface: eth0, prefix: "2001:db8:1::/64"}]}
 ---
 apiVersion: v1
 kind: Node
@@ -20,8 +20,8 @@ apiVersion: metallb.io/v1beta1
 kind: ConfigurationState
 metadata: {namespace: metallb-system, name: speaker-node2}
 status:
-  conditions:
-  - {type: connected, status: "True", reason: Connected, message: "eth0 0.0.0.0/0, eth0 2001:db8:2::/64", lastTransitionTime: "2026-07-20T09:00:00Z"}
+  node:
+    links: {networks: [{interface: eth0, prefix: "0.0.0.0/0"}, {interface: eth0, prefix: "2001:db8:2::/64"}]}
 ---
 apiVersion: v1
 kind: Node
@@ -32,8 +32,8 @@ apiVersion: metallb.io/v1beta1
 kind: ConfigurationState
 metadata: {namespace: metallb-system, name: speaker-node3}
 status:
-  conditions:
-  - {type: connected, status: "True", reason: Connected, message: "eth0 198.51.100.0/26, eth0 2001:db8:3::/64", lastTransitionTime: "2026-07-20T09:00:00Z"}
+  node:
+    links: {networks: [{interface: eth0, prefix: "198.51.100.0/26"}, {interface: eth0, prefix: "2001:db8:3::/64"}]}
 ---
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool

@@ -38,14 +38,14 @@ status: {loadBalancer: {ingress: [{ip: 192.168.10.201}]}}
 apiVersion: metallb.io/v1beta1
 kind: ConfigurationState
 metadata: {namespace: metallb-system, name: speaker-node1}
-status: {conditions: [{type: configReconcilerValid, status: "True", reason: Reconciled, message: "", lastTransitionTime: "2026-07-20T09:00:00Z"}]}
+status: {node: null, conditions: [{type: configReconcilerValid, status: "True", reason: Reconciled, message: "", lastTransitionTime: "2026-07-20T09:00:00Z"}]}
 ---
 apiVersion: metallb.io/v1beta1
 kind: ConfigurationState
 metadata: {namespace: metallb-system, name: speaker-node2}
-status: {conditions: [{type: configReconcilerValid, status: "True", reason: Reconciled, message: "", lastTransitionTime: "2026-07-20T09:00:00Z"}]}
+status: {node: null, conditions: [{type: configReconcilerValid, status: "True", reason: Reconciled, message: "", lastTransitionTime: "2026-07-20T09:00:00Z"}]}
 ---
 apiVersion: metallb.io/v1beta1
 kind: ConfigurationState
 metadata: {namespace: metallb-system, name: speaker-node3}
-status: {conditions: [{type: configReconcilerValid, status: "True", reason: Reconciled, message: "", lastTransitionTime: "2026-07-20T09:00:00Z"}]}
+status: {node: null, conditions: [{type: configReconcilerValid, status: "True", reason: Reconciled, message: "", lastTransitionTime: "2026-07-20T09:00:00Z"}]}

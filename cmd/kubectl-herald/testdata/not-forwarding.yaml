@@ -3,6 +3,7 @@ apiVersion: metallb.io/v1beta1
 kind: ConfigurationState
 metadata: {namespace: metallb-system, name: speaker-node2}
 status:
+  node:
+    unforwarded: [{address: 192.168.10.200, message: "net.ipv4.conf.eth0.forwarding is 0: packets for 192.168.10.200 are not forwarded to pods. Set net.ipv4.ip_forward to 1"}]
   conditions:
-  - {type: connected, status: "True", reason: Connected, message: "eth0 192.168.10.0/24, eth0 fd00:10::/64", lastTransitionTime: "2026-07-20T09:00:00Z"}
   - {type: nodeMisconfigured, status: "True", reason: NodeMisconfigured, message: "net.ipv4.conf.eth0.forwarding is 0: packets for 192.168.10.200 are not forwarded to pods. Set net.ipv4.ip_forward to 1", lastTransitionTime: "2026-07-20T09:50:00Z"}

@@ -6,7 +6,6 @@ import (
 	"context"
 	"net/netip"
 	"strings"
-	"sync"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -52,37 +51,4 @@ func TestSeveralAddressesAreProbedOneByOne(t *testing.T) {
 	await(ctx, t, cluster.plugin("why", "listed"), "has fewer addresses than it asks for: 192.168.10.237 is used by another machine", "remove this address from the other machine")
 	release()
 	cluster.awaitServed(ctx, t, "listed", "192.168.10.238", "192.168.10.237")
-}
-
-func TestARollbackLeavesTheFirstAddresses(t *testing.T) {
-	released := herald.Programs(must.Get(herald.BuildCommit(t.Context(), root, herald.BeforeTypedReports, "binaries"))(t))
-	ctx := herald.Begin(t, cluster.Lab)
-	run := func(ctx context.Context, programs map[string]string, workloads ...string) {
-		must.Succeed(t, cluster.ReplacePrograms(programs))
-		cluster.kubectl(ctx, t, "", append([]string{"-n", herald.Namespace, "rollout", "restart"}, workloads...)...)
-		must.Succeed(t, herald.AwaitReady(ctx, cluster.Lab))
-	}
-	cluster.pool(ctx, t, "rollback", `addresses: [192.168.10.240-192.168.10.249, "fd00:10::240-fd00:10::249"], maxAddressesPerService: 2`)
-	counted := []string{"192.168.10.240", "fd00:10::240", "192.168.10.241", "fd00:10::241"}
-	listed := []string{"192.168.10.248", "192.168.10.247"}
-	cluster.service(ctx, t, "counted", "rollback", counting("2"))
-	cluster.service(ctx, t, "listed", "rollback", onlyIPv4, requesting(strings.Join(listed, ",")))
-	cluster.awaitServed(ctx, t, "counted", counted...)
-	cluster.awaitServed(ctx, t, "listed", listed...)
-
-	upgrade := sync.OnceFunc(func() {
-		run(context.WithoutCancel(ctx), herald.Programs(root), "deployment/controller", "daemonset/speaker")
-	})
-	t.Cleanup(upgrade)
-	run(ctx, released, "daemonset/speaker")
-	for _, first := range []string{counted[0], counted[1], listed[0]} {
-		must.Get(herald.StartClients(ctx, cluster.Lab, lab.Client, []netip.Addr{netip.MustParseAddr(first)}))(t).Stop()
-	}
-	run(ctx, released, "deployment/controller")
-	cluster.awaitServed(ctx, t, "counted", counted[:2]...)
-	cluster.awaitServed(ctx, t, "listed", listed[0])
-
-	upgrade()
-	cluster.awaitServed(ctx, t, "counted", counted...)
-	cluster.awaitServed(ctx, t, "listed", listed...)
 }

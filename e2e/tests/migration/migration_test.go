@@ -89,8 +89,8 @@ func TestMigrationKeepsAddressesAndObjects(t *testing.T) {
 	checkOldVersion(ctx, t)
 }
 
-// TestWithTheCRDsOfMetalLB is the case of users who manage the CRDs themselves, and have not upgraded them. Probes begin when they add the kind
-// that MetalLB lacks.
+// TestWithTheCRDsOfMetalLB is the case of users who manage the CRDs themselves, and have not upgraded them. Probes begin when they apply
+// those of Herald.
 func TestWithTheCRDsOfMetalLB(t *testing.T) {
 	ctx := herald.Begin(t, cluster)
 	kubectl(ctx, t, "delete", "crd", "bgpsessionstates.metallb.io", "--ignore-not-found")
@@ -107,7 +107,7 @@ func TestWithTheCRDsOfMetalLB(t *testing.T) {
 		return string(conditions)
 	}
 	must.Succeed(t, herald.AwaitTexts(ctx, announced, `"reason":"Announced"`))
-	checkProbesWithoutFields(ctx, t)
+	checkProbesNeedTheCRD(ctx, t)
 }
 
 // writeMetalLBManifest writes MetalLB's manifest with its CRDs, and returns the name of the file.
@@ -299,13 +299,19 @@ func settle(ctx context.Context, t *testing.T, services map[string]lab.Host) {
 	must.Succeed(t, err)
 }
 
-// checkProbesWithoutFields checks that requests and reports travel while the CRD of ConfigurationStates is MetalLB's.
-func checkProbesWithoutFields(ctx context.Context, t *testing.T) {
+// checkProbesNeedTheCRD checks that the speakers ask for the CRD of ConfigurationStates, and follows their advice.
+func checkProbesNeedTheCRD(ctx context.Context, t *testing.T) {
 	t.Helper()
 	const used = "192.168.10.249"
-	if reports := kubectl(ctx, t, "get", "configurationstates", "--all-namespaces", "--output=jsonpath={.items[*].status.node}"); reports != "" {
-		t.Fatalf("the CRD stores the typed reports %s", reports)
+	logs := func(ctx context.Context) string {
+		text, _ := cluster.Exec(ctx, "node1", "sh", "-c", "grep -h CRD /var/log/"+herald.Namespace+"_*.log")
+		return text
 	}
+	must.Succeed(t, herald.AwaitTexts(ctx, logs, "apply the CRDs of this version, and restart the speakers"))
+	kubectl(ctx, t, "patch", "crd", "configurationstates.metallb.io", "--type", "merge",
+		"--patch-file", root+"/config/crd/bases/metallb.io_configurationstates.yaml")
+	kubectl(ctx, t, "rollout", "restart", "--namespace", herald.Namespace, "daemonset/speaker")
+	must.Succeed(t, herald.AwaitReady(ctx, cluster))
 	must.Get(cluster.Exec(ctx, lab.Client, "ip", "address", "add", used+"/32", "dev", "eth0"))(t)
 	must.Succeed(t, cluster.Apply(ctx, `{apiVersion: v1, kind: Service, metadata: {name: probed}, spec: {type: LoadBalancer, loadBalancerIP: `+used+`, ports: [{port: 80}]}}`))
 	conditions := func(ctx context.Context) string {

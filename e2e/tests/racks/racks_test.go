@@ -69,7 +69,6 @@ func onlyOn(node lab.Host) string {
 
 // Each step begins with the state that the previous one has left.
 func TestOnePeerForAllRacks(t *testing.T) {
-	released := must.Get(herald.BuildCommit(t.Context(), root, herald.BeforeTypedReports, "binaries"))(t)
 	racks := buildRacks(t)
 	for _, step := range []struct {
 		name string
@@ -82,7 +81,6 @@ func TestOnePeerForAllRacks(t *testing.T) {
 		{"a static peer wins", addStaticPeer},
 		{"two uplinks have the same link-local gateway", addUplinks},
 		{"a speaker restarts gracefully", restartSpeaker},
-		{"rollback", func(ctx context.Context, t *testing.T, racks [2]rack) { rollBack(ctx, t, racks, released) }},
 	} {
 		passed := t.Run(step.name, func(t *testing.T) { step.run(herald.Begin(t, cluster), t, racks) })
 		if !passed {
@@ -224,51 +222,6 @@ func restartSpeaker(ctx context.Context, t *testing.T, racks [2]rack) {
 	if failed := clients.Failures(); len(failed) > 0 {
 		t.Errorf("%d connections failed, the first with %v", len(failed), failed[0].Err)
 	}
-}
-
-func rollBack(ctx context.Context, t *testing.T, racks [2]rack, released string) {
-	// An old speaker opens no session for either field, and keeps the sessions of other peers.
-	must.Succeed(t, cluster.ReplacePrograms(herald.Programs(released)))
-	replaceSpeaker(ctx, t, "node3")
-	awaitText(ctx, t, get("bgpsessionstates -l metallb.io/node=node3"), "ConfigurationError", "!Established")
-	awaitText(ctx, t, get("bgppeer tor"), "2/3", "missing local ASN")
-	ups := racks[1].session(ctx, t, 3).Ups
-	fromLabel := bgpPeer("static", "myASNFrom: {nodeLabel: example.org/asn}, peerAddress: 10.2.3.1, "+onlyOn("node3"))
-	must.Succeed(t, cluster.Apply(ctx, fromLabel))
-	awaitText(ctx, t, get("bgppeer static"), "0/1", "missing local ASN")
-	if got := racks[1].session(ctx, t, 3); got.Established || got.Ups != ups {
-		t.Errorf("the old speaker has opened a session: %+v", got)
-	}
-	must.Succeed(t, cluster.Apply(ctx, bgpPeer("static", "myASN: 65003, peerAddress: 10.2.3.1, "+onlyOn("node3"))))
-	awaitText(ctx, t, sessionStates, "node3 static 10.2.3.1 <none> Established")
-	racks[1].awaitNodes(ctx, t, "node2", "node3")
-
-	// An old controller calls the peer invalid, but new speakers use it.
-	kubectl(ctx, t, "-n metallb-system rollout restart deployment/controller")
-	must.Succeed(t, herald.AwaitReady(ctx, cluster))
-	must.Succeed(t, herald.AwaitDenial(ctx, cluster, bgpPeer("other", "myASN: 1, defaultGateway: {within: [10.0.0.0/8]}"), "exactly one of peerAddress and interface"))
-	awaitText(ctx, t, get("bgppeer tor -o jsonpath={.status.lastValid}"), "!defaultGateway")
-	racks[0].awaitNodes(ctx, t, "node1")
-	racks[1].awaitNodes(ctx, t, "node2", "node3")
-
-	// An old CRD hides the fields.
-	kubectl(ctx, t, "patch crd bgppeers.metallb.io --type merge --patch-file "+filepath.Join(released, "config/crd/bases/metallb.io_bgppeers.yaml"))
-	awaitText(ctx, t, get("bgppeer tor -o jsonpath={.spec}"), "dynamicASN", "!defaultGateway", "!myASNFrom")
-	must.Succeed(t, cluster.ReplacePrograms(herald.Programs(released)))
-	kubectl(ctx, t, "-n metallb-system rollout restart daemonset/speaker")
-	must.Succeed(t, herald.AwaitReady(ctx, cluster))
-	awaitText(ctx, t, sessionStates, "node3 static 10.2.3.1 <none> Established", "node1 tor <none> <none> Idle", "node2 tor <none> <none> Idle")
-	t.Log(get("bgppeers")(ctx))
-
-	// After the next upgrade, the peer works when it is applied again.
-	kubectl(ctx, t, "patch crd bgppeers.metallb.io --type merge --patch-file "+filepath.Join(root, "config/crd/bases/metallb.io_bgppeers.yaml"))
-	must.Succeed(t, cluster.ReplacePrograms(herald.Programs(root)))
-	kubectl(ctx, t, "-n metallb-system rollout restart deployment/controller daemonset/speaker")
-	must.Succeed(t, herald.AwaitReady(ctx, cluster))
-	t.Log(get("bgppeer tor -o jsonpath={.spec}")(ctx))
-	must.Succeed(t, herald.Await(ctx, "the new webhook", func(ctx context.Context) error { return cluster.Apply(ctx, torPeer) }))
-	awaitText(ctx, t, get("bgppeer tor"), "2/2")
-	racks[0].awaitNodes(ctx, t, "node1")
 }
 
 func cable(node int) string { return fmt.Sprint("uplink", node) }

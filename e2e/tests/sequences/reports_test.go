@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -26,22 +25,20 @@ import (
 var typedReports = fmt.Sprintf("%[1]d %[1]d %[1]d", report.Version)
 
 // versions holds the root directories of the commits from which the parts of Herald come.
-type versions struct{ controller, speaker, crd string }
+type versions struct{ controller, speaker string }
 
 func TestReportsWorkBetweenVersions(t *testing.T) {
-	old := must.Get(herald.BuildCommit(t.Context(), root, herald.BeforeTypedReports, "binaries"))(t)
-	current := versions{controller: root, speaker: root, crd: root}
+	old := must.Get(herald.BuildCommit(t.Context(), root, herald.Released, "binaries"))(t)
+	current := versions{controller: root, speaker: root}
 	running := current
 	t.Cleanup(func() { must.Succeed(t, change(context.Background(), running, current)) })
 	for i, step := range []struct {
 		name string
 		versions
 	}{
-		{"old speakers", versions{controller: root, speaker: old, crd: root}},
-		{"old controller", versions{controller: old, speaker: root, crd: root}},
+		{"old speakers", versions{controller: root, speaker: old}},
+		{"old controller", versions{controller: old, speaker: root}},
 		{"upgraded", current},
-		{"old CRD", versions{controller: root, speaker: root, crd: old}},
-		{"upgraded CRD", current},
 	} {
 		t.Run(step.name, func(t *testing.T) {
 			ctx := herald.Begin(t, world.Lab)
@@ -52,13 +49,8 @@ func TestReportsWorkBetweenVersions(t *testing.T) {
 			avoidUsedAddress(ctx, t, 150+2*i)
 			loseNode(ctx, t)
 			if step.speaker == root {
-				must.Succeed(t, awaitStates(ctx, "{.items[*].metadata.annotations}", ""))
+				must.Succeed(t, awaitStates(ctx, "{.items[*].status.node.version}", typedReports))
 			}
-			reportVersions := ""
-			if step.speaker == root && step.crd == root {
-				reportVersions = typedReports
-			}
-			must.Succeed(t, awaitStates(ctx, "{.items[*].status.node.version}", reportVersions))
 		})
 	}
 }
@@ -66,10 +58,6 @@ func TestReportsWorkBetweenVersions(t *testing.T) {
 // change replaces the parts that differ.
 func change(ctx context.Context, from, to versions) error {
 	var commands [][]string
-	if from.crd != to.crd {
-		file := filepath.Join(to.crd, "config/crd/bases/metallb.io_configurationstates.yaml")
-		commands = append(commands, []string{"patch", "crd", "configurationstates.metallb.io", "--type", "merge", "--patch-file", file})
-	}
 	if from.speaker != to.speaker {
 		commands = append(commands, []string{"rollout", "restart", "-n", herald.Namespace, "daemonset/speaker"})
 	}

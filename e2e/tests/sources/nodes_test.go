@@ -220,14 +220,8 @@ func TestTakingOverFromServiceLB(t *testing.T) {
 	await(ctx, t, get("service waiting"), "is in use by default/traefik")
 }
 
-func TestReleasedVersionsAnnounceNoAddressOfANode(t *testing.T) {
-	for _, commit := range []string{herald.Released, herald.BeforeTypedReports, herald.BeforePoolsOfNodes} {
-		t.Run(commit, func(t *testing.T) { rollBackAndUpgrade(t, commit) })
-	}
-}
-
-func rollBackAndUpgrade(t *testing.T, commit string) {
-	released := herald.Programs(must.Get(herald.BuildCommit(t.Context(), root, commit, "binaries"))(t))
+func TestTheLatestReleaseAnnouncesNoAddressOfANode(t *testing.T) {
+	released := herald.Programs(must.Get(herald.BuildCommit(t.Context(), root, herald.Released, "binaries"))(t))
 	ctx := begin(t, sources.NodesPage)
 	create(ctx, t, "web", 80)
 	awaitAddresses(ctx, t, "web", 80, of(everyNode...)...)

@@ -87,7 +87,7 @@ func TestAnEndpointFollowsTheKubelet(t *testing.T) {
 			c.report(cIsSilent, "a", "b")
 			for range 3 {
 				c.now = c.now.Add(markCheck)
-				c.report("", "a", "b")
+				c.report(nil, "a", "b")
 				c.wantEndpoints("ab")
 			}
 			pod := c.podOnC()
@@ -95,7 +95,7 @@ func TestAnEndpointFollowsTheKubelet(t *testing.T) {
 			pod.Status.Conditions[1] = corev1.PodCondition{Type: corev1.PodReady, Status: "True"}
 			c.must(c.api.Status().Update(t.Context(), pod))
 			c.now = c.now.Add(markCheck)
-			c.report("")
+			c.report(nil)
 			c.wantEndpoints(want)
 		})
 	}
@@ -117,10 +117,10 @@ func TestAnEndpointThatKubernetesHasWrittenIsLeftToIt(t *testing.T) {
 	c.wantEndpoints("ab")
 
 	c.now = c.now.Add(markCheck)
-	c.report("")
+	c.report(nil)
 	before := lists.Load()
 	c.now = c.now.Add(markCheck)
-	c.report("")
+	c.report(nil)
 	if lists.Load() != before {
 		t.Error("the controller still reads slices, although none has its mark")
 	}
@@ -167,7 +167,7 @@ func TestEndpointsThatStayReady(t *testing.T) {
 func TestAnEndpointIsMarkedOnlyAfterItsPod(t *testing.T) {
 	c := newThreeNodes(t, "", "StatefulSet")
 	c.report(cIsSilent, "a", "b")
-	c.report("") // the next attempt
+	c.report(nil) // the next attempt
 	c.wantEndpoints("abc")
 }
 
@@ -184,7 +184,7 @@ func TestTheLastReadyEndpointStays(t *testing.T) {
 				s.Endpoints = slices.DeleteFunc(s.Endpoints, func(e discoveryv1.Endpoint) bool { return !slices.Contains(tc.kept, *e.NodeName) })
 			})
 			c.report(cIsSilent, "a", "b")
-			c.report("") // the next attempt
+			c.report(nil) // the next attempt
 			c.wantEndpoints(tc.want)
 		})
 	}
@@ -209,7 +209,7 @@ func TestARefusedSliceMarksNoPodAgain(t *testing.T) {
 	c.sliceConfined = func(context.Context, *discoveryv1.EndpointSlice) error { return policy.ErrUnconfined }
 	c.report(cIsSilent, "a", "b")
 	c.must(putPodBack(t.Context(), c.api, c.podOnC()))
-	c.report("") // the next attempt
+	c.report(nil) // the next attempt
 	c.wantReady(true)
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/herald-lb/herald/internal/controller/snapshot"
 	"github.com/herald-lb/herald/internal/deadpods"
 	"github.com/herald-lb/herald/internal/diagnosis"
+	"github.com/herald-lb/herald/internal/fitness"
 	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
@@ -33,9 +34,9 @@ func readyNodes(names ...string) (nodes []corev1.Node) {
 }
 
 // speakerState returns the ConfigurationState of a speaker with one condition.
-func speakerState(node lb.NodeName, reason lb.Reason, message string) v1beta1.ConfigurationState {
+func speakerState(node lb.NodeName, r report.Node) v1beta1.ConfigurationState {
 	state := v1beta1.ConfigurationState{ObjectMeta: metav1.ObjectMeta{Name: "speaker-" + string(node), Labels: map[string]string{kube.LabelNodeName: string(node)}}}
-	state.Status.Conditions = []metav1.Condition{{Type: string(reason), Message: message}}
+	state.Status.Node = report.Encode(r, "")
 	return state
 }
 
@@ -58,7 +59,7 @@ func snapshotOfNodes(t *testing.T, nodes []corev1.Node, states ...v1beta1.Config
 func TestANodeWithoutASpeakerIsNoWitness(t *testing.T) {
 	var health nodeHealth
 	nodes, now := readyNodes("a", "b", "tainted"), time.Now()
-	s := snapshotOfNodes(t, nodes, speakerState("a", lb.SilentNodes, ""), speakerState("b", lb.SilentNodes, ""))
+	s := snapshotOfNodes(t, nodes, speakerState("a", report.Node{}), speakerState("b", report.Node{}))
 	afterWordOfA := func(at time.Time, word ...lb.Silence) map[lb.NodeName]ipam.Trouble {
 		health.verdict = deadpods.Judge(readyAmong(nodes), s.Objects.Roster(), map[lb.NodeName][]lb.Silence{"a": word, "b": nil})
 		troubles, _ := health.observe(s, at)
@@ -80,7 +81,7 @@ func TestANodeWithoutASpeakerIsNoWitness(t *testing.T) {
 
 func TestTheSurveyFollowsTheVerdict(t *testing.T) {
 	d := NewDetector(Options{})
-	d.Observe(snapshotOfNodes(t, readyNodes("a", "b", "c"), speakerState("a", lb.ProxyFailed, "it fails")))
+	d.Observe(snapshotOfNodes(t, readyNodes("a", "b", "c"), speakerState("a", report.Node{Signs: fitness.Signs{Proxy: fitness.Failed}})))
 	d.health.setVerdict(deadpods.Verdict{Lost: []deadpods.Loss{{Node: "b", Silent: time.Second}}})
 	counts := d.FindingMetrics()
 	if !d.Survey().Dead["b"] || counts[string(lb.NodeDead)] != 1 || counts[string(lb.ProxyFailed)] != 1 {
@@ -100,8 +101,7 @@ func TestAllProgramsAgreeWhichNodesTakePart(t *testing.T) {
 		var states []v1beta1.ConfigurationState
 		var pods []corev1.Pod // their arguments do not show the flag, as with a wrapper script
 		for _, node := range running {
-			state := speakerState(node, lb.Reconciled, "")
-			state.Status.Node = report.Encode(report.Node{Host: &lb.Host{IgnoresExcludeLabel: flag}}, "")
+			state := speakerState(node, report.Node{Host: &lb.Host{IgnoresExcludeLabel: flag}})
 			states = append(states, state)
 			pods = append(pods, corev1.Pod{
 				ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"app": "metallb", "component": "speaker"}}, Spec: corev1.PodSpec{NodeName: string(node)},

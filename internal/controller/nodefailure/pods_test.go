@@ -118,18 +118,18 @@ func (c *threeNodes) must(err error) {
 }
 
 // store lets some speakers write a message.
-func (c *threeNodes) store(message string, witnesses ...string) {
+func (c *threeNodes) store(message silences, witnesses ...string) {
 	c.t.Helper()
 	for _, name := range witnesses {
 		var state v1beta1.ConfigurationState
 		c.must(c.api.Get(c.t.Context(), types.NamespacedName{Namespace: "default", Name: "speaker-" + name}, &state))
-		state.Status.Conditions = []metav1.Condition{{Type: string(lb.SilentNodes), Message: message}}
+		state.Status.Node = &v1beta1.NodeReport{Silences: message}
 		c.must(c.api.Update(c.t.Context(), &state))
 	}
 }
 
 // report lets some speakers write a message, and the controller act on it.
-func (c *threeNodes) report(message string, witnesses ...string) {
+func (c *threeNodes) report(message silences, witnesses ...string) {
 	c.t.Helper()
 	c.store(message, witnesses...)
 	c.request(&c.pods, &c.lists)
@@ -151,9 +151,11 @@ func (c *threeNodes) wantReady(want bool) {
 	}
 }
 
-const (
-	cIsSilent = "c is silent for 80ms"
-	cIsBack   = "c answers again"
+type silences = []v1beta1.SilenceReport
+
+var (
+	cIsSilent = silences{{Node: "c", Milliseconds: 80}}
+	cIsBack   = silences{{Node: "c", Over: true}}
 )
 
 func TestARestartedControllerPutsAPodBack(t *testing.T) {
@@ -162,7 +164,7 @@ func TestARestartedControllerPutsAPodBack(t *testing.T) {
 	c.wantReady(true)
 	c.report(cIsSilent, "b")
 	c.wantReady(false)
-	c.report("", "a", "b") // the speakers have restarted
+	c.report(nil, "a", "b") // the speakers have restarted
 	c.wantReady(false)
 	c.restart()
 	c.report(cIsBack, "a")
@@ -177,7 +179,7 @@ func TestTheKubeletHasTheLastWord(t *testing.T) {
 	c.report(cIsSilent, "a", "b")
 	c.must(putPodBack(t.Context(), c.api, c.podOnC()))
 	c.now = c.now.Add(time.Minute)
-	c.report("c is silent for 90ms", "a")
+	c.report(silences{{Node: "c", Milliseconds: 90}}, "a")
 	c.wantReady(true)
 
 	pod := c.podOnC()
@@ -197,12 +199,12 @@ func TestTheReportOfAStoppedSpeakerExpires(t *testing.T) {
 
 func TestRemovalsOnOneNodeHaveAPause(t *testing.T) {
 	c := newThreeNodes(t, "", "ReplicaSet")
-	for _, message := range []string{cIsSilent, cIsBack, cIsSilent} {
+	for _, message := range []silences{cIsSilent, cIsBack, cIsSilent} {
 		c.report(message, "a", "b")
 	}
 	c.wantReady(true)
 	c.now = c.now.Add(markPause)
-	c.report("")
+	c.report(nil)
 	c.wantReady(false)
 }
 
@@ -243,8 +245,8 @@ func TestAnOldReportCountsOnlyOnce(t *testing.T) {
 	c.report(cIsSilent, "a", "b")
 	c.must(putPodBack(t.Context(), c.api, c.podOnC()))
 	c.now = c.now.Add(markPause)
-	c.report("a is silent for 1s", "c")
-	c.report("", "c")
+	c.report(silences{{Node: "a", Milliseconds: 1000}}, "c")
+	c.report(nil, "c")
 	c.wantReady(true)
 }
 
@@ -252,7 +254,7 @@ func TestAReplicaThatWasCutOffIgnoresItsOldCache(t *testing.T) {
 	c, past := newThreeNodes(t, "", "ReplicaSet"), newThreeNodes(t, "", "ReplicaSet")
 	past.report(cIsSilent, "a", "b")
 	c.options.Cache = past.api
-	c.report("")
+	c.report(nil)
 	c.wantReady(true)
 }
 

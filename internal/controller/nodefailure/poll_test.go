@@ -36,7 +36,7 @@ func TestReportsAreReadAfterAChangeOfTheAPIServer(t *testing.T) {
 		wantWoken(pollPause, true, "the second report")
 
 		time.Sleep(pollTime)
-		c.store("", "a")
+		c.store(nil, "a")
 		wantWoken(time.Second, false, "long after the change")
 		c.options.ServerLeft.Notify()
 		wantWoken(0, true, "a report from before the next change")

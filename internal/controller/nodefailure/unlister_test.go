@@ -132,14 +132,14 @@ func (r *replica) patch(ctx context.Context, api client.Client, _ string, o clie
 }
 
 // informerShows lets the informer show a report, whether the API server has it or not.
-func (r *replica) informerShows(message string) {
+func (r *replica) informerShows(message silences) {
 	state := &v1beta1.ConfigurationState{}
-	state.Status.Conditions = []metav1.Condition{{Type: string(lb.SilentNodes), Message: message}}
+	state.Status.Node = &v1beta1.NodeReport{Silences: message}
 	r.stateChanged(nil, state)
 }
 
 // speakersSay lets a and b write a report, and the informer show it.
-func (r *replica) speakersSay(message string) {
+func (r *replica) speakersSay(message silences) {
 	r.store(message, "a", "b")
 	r.informerShows(message)
 }
@@ -221,7 +221,7 @@ func TestAStandbyThatMissedTheReturnOfANodeLeavesItListed(t *testing.T) {
 		r.speakersSay(cIsSilent)
 		synctest.Wait()
 		r.cutOff.Store(true)
-		r.store("", "a", "b")
+		r.store(nil, "a", "b")
 		time.Sleep(time.Minute)
 		r.cutOff.Store(false)
 		r.wantListed(time.Minute, allListed)

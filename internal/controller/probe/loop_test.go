@@ -2,10 +2,8 @@ package probe
 
 import (
 	"context"
-	"fmt"
 	"net/netip"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -56,7 +54,7 @@ func newNetwork(t *testing.T, objects ...client.Object) *network {
 	for _, name := range []string{"a", "b"} {
 		node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}}
 		node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: "True"}}
-		objects = append(objects, node, stateWith(name, "no request yet"))
+		objects = append(objects, node, stateWith(name, lb.ProbeResult{}))
 	}
 	n := &network{t: t, api: fake.NewClientBuilder().WithScheme(kube.Scheme()).WithObjects(objects...).Build()}
 	n.snapshots = snapshot.NewSource(snapshot.Options{
@@ -73,14 +71,12 @@ func newNetwork(t *testing.T, objects ...client.Object) *network {
 	return n
 }
 
-// stateWith returns the ConfigurationState of a speaker whose condition "probed" has this message.
-func stateWith(node, probed string) *v1beta1.ConfigurationState {
+// stateWith returns the ConfigurationState of a speaker with this answer.
+func stateWith(node string, answer lb.ProbeResult) *v1beta1.ConfigurationState {
 	state := &v1beta1.ConfigurationState{ObjectMeta: metav1.ObjectMeta{Namespace: "metallb-system", Name: "speaker-" + node}}
 	state.Labels = map[string]string{kube.LabelNodeName: node}
-	state.Status.Conditions = []metav1.Condition{
-		{Type: string(lb.Connected), Status: "True", Message: "eth0 192.0.2.0/24"},
-		{Type: string(lb.Probed), Status: "True", Message: probed},
-	}
+	links := report.Links{Networks: []lb.Network{{Link: "eth0", Addr: netip.MustParsePrefix("192.0.2.0/24")}}}
+	state.Status.Node = report.Encode(report.Node{Links: &links, Probe: &answer}, "")
 	return state
 }
 
@@ -123,16 +119,16 @@ func (n *network) answer(_ context.Context, node lb.NodeName, request lb.ProbeRe
 	if slices.Contains(n.mute, node) {
 		return nil
 	}
-	lines := []string{fmt.Sprint("request ", request.ID)}
+	result := lb.ProbeResult{ID: request.ID}
 	if n.proxy {
-		lines = append(lines, stranger+" answers for every address")
+		result.Proxies = []string{stranger}
 	}
 	for _, a := range request.Addresses {
 		if slices.Contains(n.used, a.String()) {
-			lines = append(lines, a.String()+" is used by "+stranger)
+			result.Used = append(result.Used, lb.Conflict{Address: a, MAC: stranger})
 		}
 	}
-	n.prober.StateChanged(stateWith(string(node), strings.Join(lines, "\n")))
+	n.prober.StateChanged(stateWith(string(node), result))
 	return nil
 }
 
@@ -287,7 +283,7 @@ func TestAConflictWithANodeIsLeftToItsOwnSpeaker(t *testing.T) {
 		n.create(node)
 		foreign := lb.Conflict{Address: netip.MustParseAddr("192.0.2.10"), MAC: stranger}
 		own := lb.Conflict{Address: netip.MustParseAddr("192.0.2.11"), MAC: stranger, Node: "b"}
-		state := stateWith("c", "")
+		state := stateWith("c", lb.ProbeResult{})
 		state.Status.Node = report.Encode(report.Node{Probe: &lb.ProbeResult{}, Conflicts: []lb.Conflict{foreign, own}}, "")
 		n.create(state)
 		if got := n.survey.Conflicts(); len(got) != 1 || got[foreign.Address] != foreign {

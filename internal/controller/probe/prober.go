@@ -81,7 +81,7 @@ func NewProber(o Options) *prober {
 		firstID: id + 1, lastID: id,
 		silent: map[lb.NodeName]time.Time{}, proxies: map[string]bool{},
 		send: func(ctx context.Context, node lb.NodeName, request lb.ProbeRequest) error {
-			return SendRequest(ctx, o.Client, o.Namespace, node, o.Survey.current().States[node], request)
+			return sendRequest(ctx, o.Client, o.Namespace, node, request)
 		},
 	}
 }

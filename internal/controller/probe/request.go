@@ -15,20 +15,12 @@ import (
 	"github.com/herald-lb/herald/internal/report"
 )
 
-// SendRequest asks the speaker of a node to probe addresses. Its last report tells in which form it reads requests.
-func SendRequest(ctx context.Context, c client.Client, namespace string, node lb.NodeName, last report.Node, r lb.ProbeRequest) error {
+// sendRequest asks the speaker of a node to probe addresses.
+func sendRequest(ctx context.Context, c client.Client, namespace string, node lb.NodeName, r lb.ProbeRequest) error {
 	state := &v1beta1.ConfigurationState{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: kube.SpeakerReporter("", node).Name}}
-	send := func(patch []byte) error {
-		if err := c.Patch(ctx, state, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(status.Manager)); err != nil {
-			return fmt.Errorf("ask the speaker on %s for a probe: %w", node, err)
-		}
-		return nil
+	patch := client.RawPatch(types.MergePatchType, report.RequestPatch(r))
+	if err := c.Patch(ctx, state, patch, client.FieldOwner(status.Manager)); err != nil {
+		return fmt.Errorf("ask the speaker on %s for a probe: %w", node, err)
 	}
-	if last.Typed {
-		err := send(report.RequestPatch(r))
-		if err != nil || report.HasRequest(state) {
-			return err
-		}
-	}
-	return send(report.LegacyRequestPatch(r))
+	return nil
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/outlook"
 	"github.com/herald-lb/herald/internal/plan"
-	"github.com/herald-lb/herald/internal/report"
 )
 
 func TestTheConditionAddressAssigned(t *testing.T) {
@@ -208,9 +207,6 @@ func TestEachIPFamilyNeedsASession(t *testing.T) {
 
 func TestAnnouncedIsTrueForEachAddress(t *testing.T) {
 	a, b, c := netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.2"), netip.MustParseAddr("192.0.2.3")
-	old := outlook.Input{
-		Nodes: []lb.Node{{Name: "node-b"}}, Ready: map[lb.NodeName]bool{"node-b": true}, Reports: map[lb.NodeName]report.Node{"node-b": {Links: &report.Links{}}},
-	}
 	for want, by := range map[string][]outlook.Announcer{
 		"layer 2: node-a for 192.0.2.1, node-a for 192.0.2.2": {{Node: "node-a", Address: a}, {Node: "node-a", Address: b}, {Node: "node-a", Address: c}},
 		"layer 2: node-a for 192.0.2.1; 192.0.2.2 is not announced: the last announcing node, node-c, is NotReady": {
@@ -219,11 +215,8 @@ func TestAnnouncedIsTrueForEachAddress(t *testing.T) {
 		"layer 2: node-a; 192.0.2.1 is not announced: no working node reports that it announces this address": {
 			{Node: "node-a", Second: true},
 		},
-		"layer 2: node-b; 192.0.2.2 is not announced: the speaker on node-b is too old for several addresses of one family": {{Node: "node-b"}},
 	} {
-		cluster := clusterWith(nil)
-		cluster.Survey = new(outlook.Observer).Observe(old, 1)
-		got := announcedBy(cluster, by, []netip.Addr{a, b})
+		got := announcedBy(clusterWith(nil), by, []netip.Addr{a, b})
 		if partly := strings.Contains(want, "not announced"); got.Message != want || partly != (got.Reason == lb.PartlyAnnounced) {
 			t.Errorf("condition %+v, want the message %q", got, want)
 		}

@@ -47,7 +47,7 @@ func newNodeCluster(t *testing.T, objects ...client.Object) (*cluster, *endpoint
 		speaker := clustertest.SpeakerOn(name)
 		speaker[0].(*corev1.Node).Status.Addresses = []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: fmt.Sprint("192.0.2.", i+1)}}
 		host := lb.Host{Ports: []lb.Port{{Protocol: "TCP", Number: 7946}}}
-		speaker[1].(*v1beta1.ConfigurationState).Status.Conditions = []metav1.Condition{{Type: string(lb.HostReport), Message: report.Conditions(report.Node{Host: &host})[0].Message}}
+		speaker[1].(*v1beta1.ConfigurationState).Status.Node = report.Encode(report.Node{Host: &host}, "")
 		objects = append(objects, speaker...)
 	}
 	c := newCluster(t, append(objects, nodes)...)

@@ -12,6 +12,7 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 const (
@@ -27,6 +28,7 @@ func checkCRDs(c diagnosis.Cluster, pools *apiextensionsv1.CustomResourceDefinit
 			missing = append(missing, u.Kind)
 		}
 	}
+	unread := nodesWithoutFields(c)
 	switch {
 	case c.RunsMetalLB():
 		out.Skipped = metalLBRuns
@@ -44,8 +46,25 @@ func checkCRDs(c diagnosis.Cluster, pools *apiextensionsv1.CustomResourceDefinit
 			Remedy:  applyManifests + " With Helm, upgrade with crds.enabled=true.",
 			Command: "kubectl get crd ipaddresspools.metallb.io -o yaml",
 		}}
+	case len(unread) > 0:
+		out.Problems = []diagnosis.Problem{{
+			Message: "the ConfigurationStates of " + lb.JoinNames(unread) +
+				" lack status.node: the CRDs or the speakers are too old",
+			Remedy:  applyManifests + " Then restart the speakers.",
+			Command: "kubectl explain configurationstates.status.node",
+		}}
 	}
 	return out
+}
+
+// nodesWithoutFields returns the nodes whose speakers have stored only conditions, sorted.
+func nodesWithoutFields(c diagnosis.Cluster) (nodes []lb.NodeName) {
+	for node, r := range c.States {
+		if r.Unread == report.NoFields {
+			nodes = append(nodes, node)
+		}
+	}
+	return lb.SortedSet(nodes)
 }
 
 // lacksStatusField reports whether the IPAddressPool CRD lacks a field of IPAddressPoolStatus.

@@ -39,8 +39,8 @@ func TestOnlyEvidenceIsAProblem(t *testing.T) {
 		c := diagnosis.Cluster{
 			Ready: map[lb.NodeName]bool{"a": true, "b": true},
 			States: map[lb.NodeName]report.Node{
-				"a": {Typed: true, Signs: working},
-				"b": {Typed: true, Signs: test.signs, Problems: test.problems},
+				"a": {Signs: working},
+				"b": {Signs: test.signs, Problems: test.problems},
 			},
 		}
 		c.Objects.Nodes = []lb.Node{{Name: "a"}, {Name: "b", NetworkUnavailable: test.unavailable}}

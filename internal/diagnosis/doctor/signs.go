@@ -8,6 +8,7 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/fitness"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 // signCheck is a check of "doctor" that rests on one sign of each node.
@@ -72,7 +73,7 @@ func withoutEvidence(d *diagnosis.Diagnosis, c signCheck) (nodes []lb.NodeName, 
 			continue
 		case !isUp, d.Survey.WithoutAPI[node]:
 			cause = "the report is out of date"
-		case !r.Typed:
+		case r.Unread == report.NoFields:
 			cause = "the speaker or the CRDs are too old"
 		case evidence == fitness.Silent:
 			cause = c.silence

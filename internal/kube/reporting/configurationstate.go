@@ -37,8 +37,6 @@ type ConfigurationState struct {
 	guard     *status.Guard
 	// look gets each version of the object.
 	look func(client.Object)
-	// annotated signals a version with a request in the annotation.
-	annotated wake.Signal
 
 	mu       sync.Mutex
 	reported bool
@@ -55,7 +53,7 @@ func NewConfigurationState(l log.Logger, c cluster.Cluster, guard *status.Guard,
 	return &ConfigurationState{
 		Reporter: r, logger: l, client: c.GetClient(), reader: c.GetAPIReader(), namespace: namespace, changed: wake.New(),
 		watch: statusWatch{logger: l, cluster: c, namespace: namespace, kind: &v1beta1.ConfigurationState{}},
-		guard: guard, look: func(client.Object) {}, annotated: wake.New(),
+		guard: guard, look: func(client.Object) {},
 		node: report.Node{Started: time.Now()},
 	}
 }
@@ -73,10 +71,7 @@ func (s *ConfigurationState) Report(problems []lb.Problem) {
 func (s *ConfigurationState) Start(ctx context.Context) error {
 	return s.watch.run(ctx, func(o client.Object) { s.look(o); s.changed.Notify() }, func() {
 		logger := log.With(s.logger, "kind", "ConfigurationState")
-		var remover sync.WaitGroup
-		remover.Go(func() { kube.KeepWritten(ctx, s.Name, s.annotated, s.removeLegacyRequest, logger) })
 		kube.KeepWritten(ctx, s.Name, s.changed, s.write, logger)
-		remover.Wait()
 	})
 }
 

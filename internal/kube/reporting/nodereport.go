@@ -105,7 +105,8 @@ func (s *ConfigurationState) applyStatus(ctx context.Context, want v1beta1.Confi
 	defer s.mu.Unlock()
 	refused := hasFields(want) && !hasFields(stored.Status)
 	if refused && !s.fieldsRefused && s.Node != "" { // the condition of the controller has its whole report
-		level.Warn(s.logger).Log("msg", "the CRD of ConfigurationStates lacks status.node, so this speaker reports less: apply the CRDs of this version")
+		level.Error(s.logger).Log("msg", "the CRD of ConfigurationStates is too old for status.node, so the "+
+			"controller learns nothing about this node: apply the CRDs of this version, and restart the speakers")
 	}
 	s.fieldsRefused = refused
 	return nil
