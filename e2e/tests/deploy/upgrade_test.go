@@ -21,35 +21,11 @@ import (
 // overBGP has graceful restart, as the page Upgrade recommends. BFD waits for three seconds, because a busy machine can delay the router.
 var overBGP = strings.Replace(manifests.BGP, "detectMultiplier: 3\n", "detectMultiplier: 30\n", 1)
 
-const community = "{apiVersion: metallb.io/v1beta1, kind: Community, metadata: {name: names, namespace: metallb-system}, spec: {communities: [{name: a, value: '64512:1'}]}}\n"
-
-// withoutRanges has a pool of each kind that has no fixed range, and a Service in each.
-const withoutRanges = `
-{apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: nodes, namespace: metallb-system}, spec: {nodeAddresses: {}, autoAssign: false}}
----
-apiVersion: metallb.io/v1beta1
-kind: IPAddressPool
-metadata: {name: followed, namespace: metallb-system}
-spec: {followNetwork: [{hosts: [0.0.0.150-0.0.0.160]}], autoAssign: false}
----
-{apiVersion: metallb.io/v1beta1, kind: L2Advertisement, metadata: {name: followed, namespace: metallb-system}, spec: {ipAddressPools: [followed]}}
----
-apiVersion: v1
-kind: Service
-metadata: {name: on-nodes, annotations: {metallb.io/address-pool: nodes}}
-spec: {type: LoadBalancer, selector: {app: web}, ports: [{name: http, port: 80, targetPort: http}]}
----
-apiVersion: v1
-kind: Service
-metadata: {name: followed, annotations: {metallb.io/address-pool: followed}}
-spec: {type: LoadBalancer, selector: {app: web}, ports: [{port: 80, targetPort: http}]}
-`
-
 func TestUpgradeAndRollbackUnderTraffic(t *testing.T) {
 	ctx, u := begin(t)
 	released := u.installCommit(herald.Released)
 	onLAN, routed := u.serveOverLayer2AndBGP()
-	must.Succeed(t, cluster.Apply(ctx, withoutRanges))
+	must.Succeed(t, cluster.Apply(ctx, manifests.WithoutRanges))
 	onLAN = append(onLAN, must.Get(herald.AwaitAddresses(ctx, cluster, "default", "followed", 1))(t)...)
 	onLAN = append(onLAN, must.Get(herald.AwaitAddresses(ctx, cluster, "default", "on-nodes", len(cluster.NodeNames())))(t)...)
 	u.run("make push IMAGES=registry.example.org/herald") // the compiler would compete with the lab for the CPU
@@ -63,30 +39,6 @@ func TestUpgradeAndRollbackUnderTraffic(t *testing.T) {
 		must.Succeed(t, herald.InstallLight(ctx, cluster, released)) // the nodes still have the images
 		u.wantIn(u.run("kubectl -n metallb-system logs daemonset/speaker"), "(commit "+herald.Released)
 	})
-}
-
-// Users may skip releases.
-func TestObjectsOfOlderReleasesOpen(t *testing.T) {
-	older := []string{
-		herald.FirstRelease, herald.BeforePoolsOfNodes, herald.BeforeTypedReports, herald.BeforeSignsByFamily,
-	}
-	for _, commit := range older {
-		t.Run(commit, func(t *testing.T) {
-			ctx, u := begin(t)
-			u.installCommit(commit)
-			_, routed := u.serveOverLayer2AndBGP()
-			before := u.stored()
-
-			u.follow("upgrade.md", "Upgrade")
-			u.wantBuiltImages(workstation.Images)
-
-			u.awaitAnswer()
-			must.Get(herald.StartSlowClients(ctx, cluster, lab.Far, routed))(t).Stop()
-			u.run("kubectl -n metallb-system wait configurationstates --all --for=jsonpath={.status.result}=Valid --timeout=2m")
-			u.run("kubectl wait services web routed --for=condition=metallb.io/Announced --timeout=2m")
-			u.wantStored(before)
-		})
-	}
 }
 
 // installCommit builds an old commit, and installs it as its users did: with its own images and manifest, and "kubectl apply". It returns the root
@@ -106,7 +58,7 @@ func (u user) serveOverLayer2AndBGP() (onLAN, routed []netip.Addr) {
 	frr := router.NewFRR(cluster, lab.Router)
 	u.t.Cleanup(func() { must.Succeed(u.t, frr.Kill()) })
 	must.Succeed(u.t, frr.Start(u.ctx, router.Config{ASN: 64513, Neighbours: router.NodeNeighbours(cluster, nodes)}))
-	must.Succeed(u.t, cluster.Apply(u.ctx, strings.Join([]string{overBGP, manifests.ServiceBGP, community}, "---\n")))
+	must.Succeed(u.t, cluster.Apply(u.ctx, strings.Join([]string{overBGP, manifests.ServiceBGP, manifests.Community}, "---\n")))
 	onLAN = u.serve()
 	routed = must.Get(herald.AwaitAddresses(u.ctx, cluster, "default", "routed", 2))(u.t)
 	u.run(`kubectl -n metallb-system wait --for=create bgpsessionstates -l metallb.io/node=node3 --timeout=2m
