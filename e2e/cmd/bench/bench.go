@@ -37,8 +37,6 @@ type trial struct {
 	figures        *results
 	adding         *sync.Mutex // guards figures
 	began          time.Time
-	// speakerFlag is a further flag for the speakers, or "".
-	speakerFlag string
 }
 
 // trialLimit only ends trials that hang.
@@ -146,27 +144,12 @@ func (t *trial) install(ctx context.Context, o lab.Options, objects string) erro
 // manifest returns the manifest of the tested commit. With -profile, the programs serve profiles.
 func (t *trial) manifest() (string, error) {
 	text, err := os.ReadFile(herald.Manifest(t.tested))
-	if err != nil {
-		return "", err
+	if t.profile == "" {
+		return string(text), err
 	}
 	const args = "      - args:\n"
-	withFlag := func(object, flag string) string {
-		return strings.ReplaceAll(object, args, args+"        - "+flag+"\n")
-	}
-	objects := strings.Split(string(text), "\n---\n")
-	for i := range objects {
-		if t.profile != "" {
-			objects[i] = withFlag(objects[i], "--pprof-bind-address=:"+pprofPort)
-		}
-		if t.speakerFlag != "" && strings.Contains(objects[i], "\nkind: DaemonSet\n") {
-			objects[i] = withFlag(objects[i], t.speakerFlag)
-		}
-	}
-	return strings.Join(objects, "\n---\n"), nil
+	return strings.ReplaceAll(string(text), args, args+"        - --pprof-bind-address=:"+pprofPort+"\n"), err
 }
-
-// scaled shrinks a size in proportion to the flag -services.
-func (t *trial) scaled(size int) int { return size * t.services / allServices }
 
 // apply retries, because CRDs and the webhook need a moment after the installation.
 func (t *trial) apply(ctx context.Context, objects string) error {

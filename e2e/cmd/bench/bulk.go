@@ -84,22 +84,12 @@ func (t *trial) fullBulk(ctx context.Context) error {
 
 // growBulk adds Services with an endpoint each. It waits until all are announced, and Herald has written everything.
 func (t *trial) growBulk(ctx context.Context, count int) error {
-	if t.bulk.services == count {
+	first := t.bulk.services
+	if first == count {
 		return nil
 	}
-	if err := t.createBulk(ctx, count-t.bulk.services, 0); err != nil {
-		return err
-	}
-	return t.awaitAnnounced(ctx)
-}
-
-// createBulk creates further Services at an interval, or as fast as possible if that is 0.
-func (t *trial) createBulk(ctx context.Context, count int, interval time.Duration) error {
-	first := t.bulk.services
-	began := time.Now()
 	endpoint := discoveryv1.Endpoint{NodeName: new(string(lab.NodeName(1))), Conditions: discoveryv1.EndpointConditions{Ready: new(true)}}
-	err := concurrently(count, func(n int) error {
-		time.Sleep(time.Until(began.Add(time.Duration(n) * interval)))
+	err := concurrently(count-first, func(n int) error {
 		svc, err := t.cluster.Client().CoreV1().Services(bulkNamespace).Create(ctx, bulkService(fmt.Sprintf("bulk-%05d", first+n)), metav1.CreateOptions{})
 		if err != nil {
 			return err
@@ -109,9 +99,9 @@ func (t *trial) createBulk(ctx context.Context, count int, interval time.Duratio
 	if err != nil {
 		return fmt.Errorf("create Services: %w", err)
 	}
-	t.bulk.services += count
-	t.progress("%d Services exist", t.bulk.services)
-	return nil
+	t.bulk.services = count
+	t.progress("%d Services exist", count)
+	return t.awaitAnnounced(ctx)
 }
 
 // awaitAnnounced waits until Herald is quiet, and the condition of each Service says that it is announced.

@@ -52,7 +52,7 @@ var experiments = []experiment{
 	{name: "api-failover", what: "the same: faults of the owner", runs: 5, measure: withBoth(apiCluster.failover)},
 	{name: "api-restarts", what: "the same: the API servers restart in turn", runs: 5, measure: withBoth(apiCluster.restarts)},
 	{name: "api-members", what: "address of the API server: the owner's cable is pulled, or its member crashes", simulated: "the API servers", compared: true, together: true, runs: 5, measure: apiMembers},
-	{name: "connections", what: "50 speakers with --ml-wan-config, 100 new Services at 10 a second: TCP connections", simulated: bulkServices, compared: true, runs: 3, measure: connections},
+	{name: "connections", what: "50 speakers, 100 new Services at 10 a second: TCP connections", simulated: "all but gossip and the state machines, which share one process and send no pings", compared: true, runs: 3, measure: connections},
 }
 
 // choose returns the experiments in a comma-separated list, or the standard ones if it is empty.

@@ -32,8 +32,9 @@ func ipvsAddresses(ctx context.Context, t *trial) error {
 		return err
 	}
 	nodes := t.cluster.NodeNames()
+	services := ipvsServices * t.services / allServices
 	fill := func(i int) error {
-		return t.cluster.Inside(nodes[i], func() error { return fillIPVSLink(ctx, t.scaled(ipvsServices)) })
+		return t.cluster.Inside(nodes[i], func() error { return fillIPVSLink(ctx, services) })
 	}
 	return t.profiled(ctx, t.experiment, pods[:2], func() error {
 		seconds, err := t.cpuDuring(ctx, pods[1:], func() error { return concurrently(len(nodes), fill) })

@@ -39,11 +39,6 @@ func (t *trial) startSimulation(ctx context.Context) error {
 	for _, node := range t.cluster.NodeNames() {
 		s.Speakers = append(s.Speakers, lab.AddressesOf(node).V4.String())
 	}
-	var script strings.Builder
-	for i := range simulatedSpeakers {
-		_, address := simulatedNode(i)
-		fmt.Fprintf(&script, "ip address replace %s/24 dev eth0\n", address)
-	}
 	var self string
 	file := filepath.Join(t.cluster.HostDir(simulationHost), "simulation.json")
 	joined := func(context.Context) error {
@@ -57,7 +52,7 @@ func (t *trial) startSimulation(ctx context.Context) error {
 	defer cancel()
 	return steps(
 		func() error { return writeJSON(file, s) },
-		func() error { _, err := t.cluster.Exec(ctx, simulationHost, "sh", "-ec", script.String()); return err },
+		func() error { _, err := t.addSimulatedAddresses(ctx, simulatedSpeakers); return err },
 		func() (err error) { self, err = os.Executable(); return err },
 		func() error {
 			return t.cluster.Start(ctx, simulationHost, "simulation", "env", "GOGC=400", simulationVariable+"="+file, "nice", "-n", "-10", self)
@@ -65,6 +60,18 @@ func (t *trial) startSimulation(ctx context.Context) error {
 		func() error { return herald.Await(ctx, "the simulated speakers to join", joined) },
 		func() error { t.progress(ringComplete); return nil },
 	)
+}
+
+// addSimulatedAddresses gives simulationHost the addresses of some simulated nodes.
+func (t *trial) addSimulatedAddresses(ctx context.Context, count int) (all []string, err error) {
+	var script strings.Builder
+	for i := range count {
+		_, address := simulatedNode(i)
+		all = append(all, address.String())
+		fmt.Fprintf(&script, "ip address replace %s/24 dev eth0\n", address)
+	}
+	_, err = t.cluster.Exec(ctx, simulationHost, "sh", "-ec", script.String())
+	return all, err
 }
 
 func writeJSON(file string, value any) error {
