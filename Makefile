@@ -40,7 +40,7 @@ FUZZTIME ?= 30s
 PURE := ./internal/apiaddress ./internal/config ./internal/deadpods ./internal/diagnosis ./internal/diagnosis/doctor ./internal/diagnosis/prediction ./internal/diagnosis/proposal ./internal/diagnosis/reach ./internal/fitness ./internal/ipam ./internal/lb ./internal/l2/conflict ./internal/l2/grading ./internal/l2/holders ./internal/l2/liveness ./internal/l2/ownership ./internal/l2/simulator ./internal/outlook ./internal/plan ./internal/report ./internal/report/event
 # Kubernetes versions of the lab (e2e/lab/binaries), besides the one that it usually runs.
 OLDEST_KUBERNETES := 1.31
-NEWEST_KUBERNETES := 1.36
+NEWEST_KUBERNETES := 1.37
 
 CONTROLLER_GEN  = "$$(tools/tool.sh controller-gen)"
 KUSTOMIZE       = "$$(tools/tool.sh kustomize)"

@@ -9,9 +9,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 
 	"k8s.io/client-go/kubernetes"
+
+	"github.com/herald-lb/herald/e2e/lab/binaries"
 )
 
 // Control plane components, for KillComponent and StartComponent.
@@ -189,13 +192,25 @@ func (l *Lab) startComponent(ctx context.Context, host Host, component string) e
 	}
 	command := append([]string{l.binaries.LookPath(component)}, l.componentArgs(host, component)...)
 	if l.manyServices && component != Etcd {
-		command = slices.Concat([]string{"env", "GOGC=400"}, command,
-			[]string{"--emulated-version=1.33", "--feature-gates=MultiCIDRServiceAllocator=false,DisableAllocatorDualWrite=false"})
+		version, err := l.binaries.Version(ctx)
+		if err != nil {
+			return err
+		}
+		command = slices.Concat([]string{"env", "GOGC=400"}, command, formerAllocatorArgs(version))
 	}
 	if err := l.NetnsOnly().Start(ctx, host, component, command...); err != nil {
 		return err
 	}
 	return l.shareWeight(host, component)
+}
+
+// formerAllocatorArgs returns the flags for the allocator of cluster IPs that ended with Kubernetes
+// 1.33. A version can emulate only the three before it.
+func formerAllocatorArgs(version string) []string {
+	if !strings.HasPrefix(version, "v"+binaries.Usual+".") {
+		return nil
+	}
+	return []string{"--emulated-version=1.33", "--feature-gates=MultiCIDRServiceAllocator=false,DisableAllocatorDualWrite=false"}
 }
 
 // shareWeight gives a component its part of the CPU weight of the lab. All components together weigh as much as one node.

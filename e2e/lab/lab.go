@@ -84,7 +84,7 @@ type Options struct {
 	// Kubeadm starts the nodes without a cluster. [Lab.RunKubeadm] then creates one.
 	Kubeadm bool
 
-	// ManyServices makes the API server cheaper when there are thousands of Services. It then emulates Kubernetes 1.33 with the former allocator of
+	// ManyServices makes the API server cheaper when there are thousands of Services. Kubernetes 1.34 then emulates 1.33 with the former allocator of
 	// cluster IPs: the current one reads all addresses for each new Service. It also uses more memory, and collects garbage less often.
 	ManyServices bool
 

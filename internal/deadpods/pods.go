@@ -27,7 +27,7 @@ const (
 )
 
 // Endangered reports whether a mark could make Kubernetes delete a pod that it would otherwise keep. Nobody can undo that, so missed pings
-// are not enough: the pod stays until Kubernetes gives up on the node. In Kubernetes 1.36, an unready pod has these effects:
+// are not enough: the pod stays until Kubernetes gives up on the node. In Kubernetes 1.37, an unready pod has these effects:
 //
 //   - A DaemonSet replaces it if it is outdated, regardless of maxUnavailable and maxSurge (pkg/controller/daemon/update.go).
 //   - An eviction can pass over its budget (pkg/registry/core/pod/storage/eviction.go). A drain repeats its evictions until they succeed,
@@ -35,6 +35,8 @@ const (
 //   - A ReplicaSet or a Job that shrinks picks it first, but deletes no more pods (ActivePodsWithRanks and ActivePods in pkg/controller).
 //   - A Deployment that rolls picks it first, within a limit that the readiness of old pods does not raise (pkg/controller/deployment/rolling.go).
 //   - A StatefulSet goes by ordinals, and waits for it (pkg/controller/statefulset/stateful_set_control.go).
+//     But with podManagementPolicy Parallel, it replaces it at once if it is outdated. Herald may not
+//     read StatefulSets, so a Service that opts in accepts that.
 func (p Pod) Endangered() bool {
 	if p.Owner == DaemonSet {
 		return p.Outdated

@@ -112,7 +112,7 @@ func up(ctx context.Context, i invocation) error {
 	flags.IntVar(&options.FarNodes, "far-nodes", 0, "number of nodes behind router")
 	flags.IntVar(&options.Networks, "networks", 1, "number of LANs: with 2, the nodes and client have a second link")
 	flags.StringVar(&options.ProxyMode, "proxy-mode", "nftables", "mode of kube-proxy: nftables, iptables, or ipvs with --light")
-	flags.StringVar(&options.Kubernetes, "kubernetes", "", "version of Kubernetes: 1.31, 1.34 or 1.36 (default: the one that is quickest to get)")
+	flags.StringVar(&options.Kubernetes, "kubernetes", "", "version of Kubernetes: 1.31, 1.34 or 1.37 (default: the one that is quickest to get)")
 	flags.BoolVar(&options.NetworkOnly, "network-only", false, "create the network and its hosts, but no cluster")
 	flags.BoolVar(&options.Light, "light", false, "use light nodes (no kubelet, no containers) to run many nodes")
 	flags.BoolVar(&options.RoutedPods, "routed-pods", false, "route the traffic of pods over the LAN, without a bridge and without VXLAN")

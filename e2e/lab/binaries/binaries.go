@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"strings"
 
 	"github.com/herald-lb/herald/e2e/internal/filelock"
 )
@@ -35,6 +36,15 @@ func (s Set) LookPath(program string) string {
 		}
 	}
 	return program
+}
+
+// Version returns the version of Kubernetes, such as v1.34.3.
+func (s Set) Version(ctx context.Context) (string, error) {
+	output, err := exec.CommandContext(ctx, s.LookPath("kubelet"), "--version").Output()
+	if err != nil {
+		return "", fmt.Errorf("read the version of the kubelet: %w", err)
+	}
+	return strings.TrimSpace(strings.TrimPrefix(string(output), "Kubernetes ")), nil
 }
 
 // Ensure gets all programs that are not in the cache. It calls printf to announce slow steps. kubernetes is one of Versions, or empty

@@ -11,7 +11,7 @@ import (
 const (
 	Oldest = "1.31" // the oldest version that Herald supports
 	Usual  = "1.34" // the newest version that conda-forge has
-	Newest = "1.36" // the version in e2e/lab/bin/kubernetes
+	Newest = "1.37" // the version in e2e/lab/bin/kubernetes
 )
 
 // Versions lists the versions of Kubernetes that the lab can run.

@@ -2,8 +2,6 @@ package binaries
 
 import (
 	"context"
-	"fmt"
-	"os/exec"
 	"path/filepath"
 	"strings"
 
@@ -31,11 +29,10 @@ func (s *Set) EnsureKubeadm(ctx context.Context, printf func(string, ...any)) (k
 		return k, err
 	}
 	defer unlock()
-	output, err := exec.CommandContext(ctx, s.LookPath("kubelet"), "--version").Output()
+	k.Version, err = s.Version(ctx)
 	if err != nil {
-		return k, fmt.Errorf("read the version of the kubelet: %w", err)
+		return k, err
 	}
-	k.Version = strings.TrimSpace(strings.TrimPrefix(string(output), "Kubernetes "))
 	if !filepath.IsAbs(s.LookPath("kubeadm")) { // the compiled Kubernetes has it
 		dir, err := component{"kubeadm", []source{conda(strings.TrimPrefix(k.Version, "v"), "kubeadm")}}.ensure(ctx, s.Cache, printf)
 		if err != nil {
