@@ -96,6 +96,7 @@ spec:
         size(variables.changedMetadata) == 0 && (variables.after.?rules.orValue(null) == null || variables.after.rules.all(rule,
         rule.?apiGroups.orValue([]) == [''] && rule.?resources.orValue([]) == ['secrets'] && has(rule.resourceNames) &&
         rule.verbs.all(verb, verb in ['get', 'watch'])))
+    # Only the controller of an earlier release writes the annotation, during an upgrade.
     - message: Herald may write only the ConfigurationState of the controller, and requests for probes into those of the speakers
       expression: >-
         variables.resource != 'configurationstates' || variables.after.metadata.name == 'controller' ||

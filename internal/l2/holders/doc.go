@@ -28,8 +28,8 @@
 // A drain does not end when requests stop: Linux sends none while a TCP connection works. If the
 // address moves on during a drain, all holders keep their clients, and the drain time restarts.
 //
-// A speaker of MetalLB sends no claims. Its node is a holder
-// by rules 1 and 7, and its drains end after the drain time.
+// A speaker of MetalLB sends no claims. Its node is a holder by rules 1 and 7, and its drains end
+// after the drain time.
 //
 // search_test.go checks these rules in all states that two or three nodes reach with a few moves
 // and faults. Package simulator checks them with real times and real detection.
