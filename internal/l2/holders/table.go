@@ -152,11 +152,12 @@ func (t *Table) Reconcile(now Time, addr netip.Addr, s *Situation) Result {
 	before := a.answer
 	wasImplied := a.implied
 	isNew := len(a.entries) == 0
-	undisputed := (isNew || wasImplied) && a.gratuitousFrom == ""
+	disputed := a.gratuitousFrom != ""
 	step := reconciler{table: t, address: a, Situation: s, now: now}
 	claim := step.reconcile()
 	changed := t.setOwnClaim(a, claim)
-	a.implied = undisputed && a.isOwnedAlone()
+	isFirstClaim := isNew || wasImplied && !changed
+	a.implied = isFirstClaim && !disputed && a.isOwnedAlone()
 	if (changed || wasImplied) && !a.implied {
 		t.tellSoon(now)
 	}
