@@ -31,9 +31,10 @@ func identify(pid int) (Process, error) {
 
 // status has some fields of /proc/PID/stat (proc(5)).
 type status struct {
-	state string
-	group int
-	start uint64
+	state   string
+	group   int
+	threads int
+	start   uint64
 }
 
 func readStatus(pid int) (status, error) {
@@ -44,7 +45,7 @@ func readStatus(pid int) (status, error) {
 	return parseStatus(string(stat))
 }
 
-// parseStatus reads the fields 3, 5 and 22 of /proc/PID/stat. Field 2 is the program name in parentheses and may itself contain
+// parseStatus reads the fields 3, 5, 20 and 22 of /proc/PID/stat. Field 2 is the program name in parentheses and may itself contain
 // spaces and parentheses, so fields are counted from the last closing parenthesis.
 func parseStatus(stat string) (status, error) {
 	fields := strings.Fields(stat[strings.LastIndexByte(stat, ')')+1:])
@@ -55,14 +56,20 @@ func parseStatus(stat string) (status, error) {
 	if err != nil {
 		return status{}, fmt.Errorf("parse process status %q: %w", stat, err)
 	}
+	threads, err := strconv.Atoi(fields[17])
+	if err != nil {
+		return status{}, fmt.Errorf("parse process status %q: %w", stat, err)
+	}
 	start, err := strconv.ParseUint(fields[19], 10, 64)
-	return status{state: fields[0], group: group, start: start}, err
+	return status{state: fields[0], group: group, threads: threads, start: start}, err
 }
 
-// Alive reports whether the process is running. It returns false for a zombie.
+// Alive reports whether the process is running. It returns false for a zombie. The state is that
+// of the first thread, but the ports of a process stay open until its last thread has ended.
 func (p Process) Alive() bool {
 	s, err := readStatus(p.PID)
-	return err == nil && s.start == p.Start && s.state != "Z" && s.state != "X"
+	ended := (s.state == "Z" || s.state == "X") && s.threads <= 1
+	return err == nil && s.start == p.Start && !ended
 }
 
 // group lists the members of the process group that p leads, including p.

@@ -12,7 +12,7 @@ func TestStatusWithSpecialProgramNames(t *testing.T) {
 	fields := " S 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 4711 20"
 	for _, name := range []string{"sh", "a b", "x) S 9 (y", ""} {
 		got, err := parseStatus("42 (" + name + ")" + fields)
-		if want := (status{state: "S", group: 2, start: 4711}); err != nil || got != want {
+		if want := (status{state: "S", group: 2, threads: 17, start: 4711}); err != nil || got != want {
 			t.Errorf("program %q: got %+v, %v; want %+v", name, got, err, want)
 		}
 	}

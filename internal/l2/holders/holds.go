@@ -21,8 +21,8 @@ type address struct {
 	drainStart Time
 	// claimSeq is the Seq of the first ClaimSet with this speaker's current claim.
 	claimSeq uint32
-	// implied means that this node is the first owner, and nobody has disputed that. The others
-	// know that from their own elections, so it needs no message (rule 1).
+	// implied means that this node's claim is the first for the address, and undisputed. The others
+	// know it from their own elections, so it needs no message (rule 1).
 	implied bool
 	// terms counts how often this node has become the owner.
 	terms uint32
