@@ -24,18 +24,28 @@ func isKnownFailure(s Scenario, v *Violation) bool {
 	return known
 }
 
-// Any change of the code shifts the delays of a seed, so a seed that passes does not prove a fix.
+// Any change of the code shifts the delays of a seed, so the faults also run with other delays.
 func TestKnownFailures(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs hundreds of scenarios")
+	}
 	for f, cause := range knownFailures {
-		s := Generate(f.seed)
-		if f.several {
-			s = s.WithSeveralAddresses()
-		}
-		switch v := Run(s); {
-		case v == nil:
+		if !f.recurs() {
 			t.Errorf("seed %d passes now; remove it from knownFailures: %s", f.seed, cause)
-		case v.Invariant != f.invariant:
-			t.Errorf("seed %d is listed for invariant %d, but: %s", f.seed, f.invariant, v)
 		}
 	}
+}
+
+func (f failure) recurs() bool {
+	s := Generate(f.seed)
+	if f.several {
+		s = s.WithSeveralAddresses()
+	}
+	for range 500 {
+		if v := Run(s); v != nil && v.Invariant == f.invariant {
+			return true
+		}
+		s.Seed++
+	}
+	return false
 }

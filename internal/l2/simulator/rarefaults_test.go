@@ -20,19 +20,23 @@ func TestPricesOfRareFaults(t *testing.T) {
 				{second, 90 * second, PortBlocked, a, clientLink},
 				{6 * second, 9 * second, RollingRestart, a, 0},
 			}},
-			24, Price{Dark: 24 * second},
+			24,
+			Price{Dark: 24 * second},
 		},
 		"a speaker hangs before it can tell its new MAC address": {
 			load(t, "testdata/new-mac-of-hanging-speaker.json"),
-			8, Price{Broken: 32, Dark: 16 * second},
+			8,
+			Price{Broken: 32, Dark: 16 * second},
 		},
 		"pings are dropped on two lossy networks": {
 			load(t, "testdata/refutations-are-lost.json"),
-			200, Price{Broken: 12, Dark: second},
+			200,
+			Price{Broken: 12, Dark: second},
 		},
 		"pings are dropped on a lossy network of two nodes": {
 			Scenario{Nodes: 2, Lossy: true, Faults: []Fault{{second, 3 * second, PingsDropped, a, b}}},
-			200, Price{Broken: 12, Dark: second},
+			200,
+			Price{Broken: 12, Dark: second},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
