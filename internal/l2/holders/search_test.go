@@ -392,9 +392,9 @@ func chosenBounds() []bounds {
 		return all
 	}
 	return append(all,
-		bounds{size: 2, events: 2, inFlight: 3, maxStates: 2_000_000},
-		bounds{size: 2, events: 5, inFlight: 2, calmly: true, maxStates: 2_000_000},
-		bounds{size: 3, events: 2, inFlight: 1, calmly: true, maxStates: 2_400_000},
+		bounds{size: 2, events: 2, inFlight: 3, maxStates: 2_300_000},
+		bounds{size: 2, events: 5, inFlight: 2, calmly: true, maxStates: 2_300_000},
+		bounds{size: 3, events: 2, inFlight: 1, calmly: true, maxStates: 3_200_000},
 	)
 }
 
