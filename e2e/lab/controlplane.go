@@ -119,7 +119,7 @@ func (l *Lab) componentArgs(host Host, component string) []string {
 	case ControllerManager:
 		return []string{
 			"--kubeconfig=" + l.kubeconfig(component), elect,
-			"--controllers=*,-node-ipam-controller,-cloud-node-lifecycle-controller,-service-lb-controller,-node-route-controller",
+			"--controllers=*,-node-ipam-controller",
 			"--root-ca-file=" + l.pki("ca.crt"), "--service-account-private-key-file=" + l.pki("service-accounts.key"),
 			"--cluster-signing-cert-file=" + l.pki("ca.crt"), "--cluster-signing-key-file=" + l.pki("ca.key"),
 		}
