@@ -112,6 +112,7 @@ func (a *Allocator) Prepare(c lb.Config, leftovers []string) (outdated bool, gra
 	a.startGrace(c)
 	grace = max(0, time.Until(a.keepUntil))
 	if a.loaded != nil && reflect.DeepEqual(*a.loaded, loadedPools{c.Pools, c.PoolsIncomplete, grace > 0}) {
+		a.removed = nil // the caller may have given up the last load
 		return false, grace
 	}
 	a.removed = map[lb.ServiceKey]bool{}

@@ -104,9 +104,6 @@ func (s *Writer) readPools(ctx context.Context, pools []v1beta1.IPAddressPool) (
 // awaitLabels returns how long a new Service has to wait for the current labels of its Namespace. It returns 0 if no pool has namespace selectors.
 func (s *Writer) awaitLabels(ctx context.Context, namespace string) (time.Duration, error) {
 	loaded := s.loaded.Load().Objects
-	selectsNamespaces := func(p v1beta1.IPAddressPool) bool {
-		return p.Spec.AllocateTo != nil && len(p.Spec.AllocateTo.NamespaceSelectors) > 0
-	}
 	if !slices.ContainsFunc(loaded.Pools, selectsNamespaces) {
 		return 0, nil
 	}
@@ -114,8 +111,48 @@ func (s *Writer) awaitLabels(ctx context.Context, namespace string) (time.Durati
 	if err := s.stored.Get(ctx, types.NamespacedName{Name: namespace}, &stored); err != nil {
 		return 0, client.IgnoreNotFound(err)
 	}
-	if !slices.ContainsFunc(loaded.Namespaces, func(n config.Namespace) bool { return n.Name == namespace && maps.Equal(n.Labels, stored.Labels) }) {
+	if !hasLabels(loaded.Namespaces, &stored) {
 		return poolsRecheck, nil
+	}
+	return 0, nil
+}
+
+func selectsNamespaces(p v1beta1.IPAddressPool) bool {
+	return p.Spec.AllocateTo != nil && len(p.Spec.AllocateTo.NamespaceSelectors) > 0
+}
+
+func hasLabels(known []config.Namespace, stored *corev1.Namespace) bool {
+	return slices.ContainsFunc(known, func(n config.Namespace) bool {
+		return n.Name == stored.Name && maps.Equal(n.Labels, stored.Labels)
+	})
+}
+
+// awaitCurrent makes both checks for a load, which also assigns the new Services. It returns how long
+// to wait for newer objects. "withNew" holds the Namespaces of the new Services.
+//
+// It leaves poolCheck alone, because the workers still assign from the former pools.
+func (s *Writer) awaitCurrent(ctx context.Context, seen config.Objects, withNew map[string]bool) (time.Duration, error) {
+	if len(withNew) == 0 {
+		return 0, nil
+	}
+	var pools v1beta1.IPAddressPoolList
+	if err := s.stored.List(ctx, &pools, client.InNamespace(s.namespace)); err != nil {
+		return 0, fmt.Errorf("read IPAddressPools: %w", err)
+	}
+	if !areCurrent(seen.Pools, pools.Items) {
+		return poolsRecheck, nil
+	}
+	if !slices.ContainsFunc(seen.Pools, selectsNamespaces) {
+		return 0, nil
+	}
+	var namespaces corev1.NamespaceList
+	if err := s.stored.List(ctx, &namespaces); err != nil {
+		return 0, fmt.Errorf("read Namespaces: %w", err)
+	}
+	for _, stored := range namespaces.Items {
+		if withNew[stored.Name] && !hasLabels(seen.Namespaces, &stored) {
+			return poolsRecheck, nil
+		}
 	}
 	return 0, nil
 }

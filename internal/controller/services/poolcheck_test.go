@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
@@ -59,4 +61,60 @@ func TestReadsByNameFindAnOutdatedPool(t *testing.T) {
 			}
 		})
 	}
+}
+
+// One "kubectl apply" has several changes and then Services. The controller loads the first change
+// when it already sees the Services.
+func TestLoadingOutdatedPoolsAssignsNoNewService(t *testing.T) {
+	team := map[string]string{"team": "red"}
+	red := func(selectors ...v1beta1.LabelSelector) *v1beta1.IPAddressPool {
+		p := clustertest.Pool("red", "192.0.2.1/32")
+		p.UID = "red"
+		p.Spec.AllocateTo = &v1beta1.ServiceAllocation{Priority: 1, NamespaceSelectors: selectors}
+		return p
+	}
+	for name, tc := range map[string]struct {
+		existing []client.Object
+		change   func(*cluster)
+	}{
+		"a better pool": {nil, func(c *cluster) { c.Create(red()) }},
+		"a label of the Namespace": {
+			[]client.Object{red(v1beta1.LabelSelector{MatchLabels: team})},
+			func(c *cluster) {
+				c.Replace(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "default", Labels: team}})
+			},
+		},
+	} {
+		for leader, hasLoaded := range map[string]bool{"old leader": true, "new leader": false} {
+			t.Run(name+"/"+leader, func(t *testing.T) {
+				c := newCluster(t, tc.existing...)
+				if hasLoaded {
+					c.lookAtPools()
+				}
+				c.Create(clustertest.Pool("blue", "192.0.2.2-192.0.2.9"))
+				c.readCluster()
+				tc.change(c)
+				c.Create(clustertest.Service("web", 0))
+				c.Create(clustertest.Service("shop", 1))
+				c.settle()
+				c.WantStatuses(map[string]string{"web": "", "shop": ""})
+				c.lookAtPools()
+				c.WantStatuses(map[string]string{"web": "192.0.2.1 red", "shop": "192.0.2.2 blue"})
+			})
+		}
+	}
+}
+
+func TestANewServiceKeepsItsTurnWhileThePoolsAreOutdated(t *testing.T) {
+	c := newCluster(t, clustertest.Service("pending", 0))
+	c.lookAtPools()
+	c.Create(clustertest.Pool("blue", "192.0.2.1/32"))
+	c.readCluster()
+	green := clustertest.Pool("green", "192.0.2.2/32")
+	green.UID = "green"
+	c.Create(green)
+	c.Create(clustertest.Service("web", 1, clustertest.Annotated("metallb.io/loadBalancerIPs", "192.0.2.1")))
+	c.settle()
+	c.lookAtPools()
+	c.WantStatuses(map[string]string{"web": "192.0.2.1 blue", "pending": "192.0.2.2 green"})
 }

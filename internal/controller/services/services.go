@@ -346,9 +346,12 @@ func (s *Writer) load(ctx context.Context) (wait time.Duration, err error) {
 	before := s.loaded.Load()
 	outdated, grace := s.allocator.Prepare(latest.Config, latest.Leftovers)
 	if outdated {
-		all, err := s.list(ctx, latest.Namespaces)
+		all, withNew, err := s.list(ctx, latest.Namespaces)
 		if err != nil {
 			return 0, fmt.Errorf("list Services: %w", err)
+		}
+		if wait, err := s.awaitCurrent(ctx, latest.Objects, withNew); wait > 0 || err != nil {
+			return wait, err
 		}
 		s.allocator.Load(latest.Config, latest.Objects.Pools, all)
 		level.Info(s.logger).Log("msg", "configuration loaded", "pools", len(latest.Config.Pools), "services", len(all))
@@ -367,7 +370,9 @@ func (s *Writer) load(ctx context.Context) (wait time.Duration, err error) {
 
 // list returns all Services that Herald handles, except Services that have no address and whose Namespace is not known yet. The first call reads from
 // the API server, because the cache may lack the last addresses that the previous leader assigned.
-func (s *Writer) list(ctx context.Context, namespaces map[string]bool) (out []lb.Service, err error) {
+// "withNew" holds the Namespaces in which one of these Services is new.
+func (s *Writer) list(ctx context.Context, namespaces map[string]bool) (out []lb.Service, withNew map[string]bool, err error) {
+	withNew = map[string]bool{}
 	first := s.loaded.Load() == nil
 	for page := (corev1.ServiceList{}); ; {
 		if first {
@@ -376,7 +381,7 @@ func (s *Writer) list(ctx context.Context, namespaces map[string]bool) (out []lb
 			err = s.client.List(ctx, &page, client.UnsafeDisableDeepCopy)
 		}
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		for i := range page.Items {
 			svc := &page.Items[i]
@@ -401,9 +406,12 @@ func (s *Writer) list(ctx context.Context, namespaces map[string]bool) (out []lb
 				read.Addresses = s.allocator.Addresses(read.Key)
 			}
 			out = append(out, read)
+			if isNew(svc) {
+				withNew[svc.Namespace] = true
+			}
 		}
 		if !first || page.Continue == "" {
-			return out, nil
+			return out, withNew, nil
 		}
 	}
 }
