@@ -24,12 +24,16 @@ func faultKinds(apiOutage time.Duration) []faultKind {
 		{name: "cable of the second network disconnected", weight: 60, target: targetNode, minDuration: s / 2, maxDuration: 4 * s, inject: disconnectSecondCable},
 		{name: "switch port isolated", weight: 60, target: targetNode, silences: true, minDuration: s / 2, maxDuration: 4 * s, inject: isolatePort},
 		{name: "node excluded", weight: 50, target: targetNode, minDuration: s, maxDuration: 3 * s, inject: excludeNode},
-		{name: "node drained", weight: 15, target: targetNode, exclusive: true, inject: drainNode},
+		{name: "node drained", weight: 15, target: targetNode, exclusive: true, chooseNode: nodeToDrain, inject: drainNode},
 		{name: "node cut off, watchers frozen", weight: 20, target: targetNode, silences: true, exclusive: true, inject: cutOffWithWatchers(freezeProcess)},
 		{name: "node cut off, watchers starved", weight: 10, target: targetNode, silences: true, exclusive: true, inject: cutOffWithWatchers(starveProcess)},
 		{name: "node cut off, watchers killed", weight: 10, target: targetNode, silences: true, exclusive: true, restarts: restartsSeveral, inject: cutOffWithWatchers(killProcess)},
 		{name: "network lost by a node", weight: 20, target: targetNode, silences: true, exclusive: true, inject: loseNetwork},
-		{name: "power cut of a node", weight: 15, target: targetNode, silences: true, exclusive: true, restarts: restartsOne, minDuration: s, maxDuration: 3 * s, inject: cutPower},
+		{
+			name: "power cut of a node", weight: 15, target: targetNode, silences: true,
+			exclusive: true, restarts: restartsOne, minDuration: s, maxDuration: 3 * s,
+			chooseNode: nodeToPowerOff, inject: cutPower,
+		},
 
 		{name: "gossip partitioned", weight: 70, target: targetGossip, minDuration: s / 2, maxDuration: 4 * s, inject: partitionGossip(slices.Concat(gossipUDP, gossipTCP)...)},
 		{name: "gossip over UDP blocked", weight: 20, target: targetGossip, minDuration: s / 2, maxDuration: 4 * s, inject: partitionGossip(gossipUDP...)},

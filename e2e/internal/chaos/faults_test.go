@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -140,5 +141,24 @@ func TestFaultsWithoutEffectAreNotCounted(t *testing.T) {
 	r.add(round{number: 2, faults: []fault{{faultKind: all[0], node: "node2"}}}, measurements{}, nil)
 	if err := r.Err(); err != nil || r.countFaults(all[0].name) != 1 {
 		t.Errorf("got %d faults, %v; want one and no error", r.countFaults(all[0].name), err)
+	}
+}
+
+// The checks excuse marks only on the node that the round names.
+func TestARoundNamesTheChosenNode(t *testing.T) {
+	kind := faultKind{name: "power cut"}
+	kind.chooseNode = func(context.Context, *cluster, lab.Host) (lab.Host, error) { return "node2", nil }
+	planned := round{faults: []fault{{faultKind: kind, node: "node4"}}}
+	chosen, err := new(cluster).chooseNodes(t.Context(), planned)
+	if err != nil || chosen.String() != "power cut (node2)" {
+		t.Errorf("round %q and error %v, want the power cut on node2", chosen, err)
+	}
+}
+
+func TestOnlyExclusiveFaultsChooseTheirNode(t *testing.T) {
+	for _, kind := range faultKinds(time.Second) {
+		if kind.chooseNode != nil && !kind.exclusive {
+			t.Errorf("%s could choose the node of another fault", kind.name)
+		}
 	}
 }

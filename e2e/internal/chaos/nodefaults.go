@@ -98,12 +98,20 @@ func freezeNode(ctx context.Context, c *cluster, f fault) error {
 	return c.shell(ctx, f.node, "kill -CONT -1")
 }
 
-// cutPower cuts the power of a node. It chooses another node if the planned node runs the protected controller or speaker.
-func cutPower(ctx context.Context, c *cluster, f fault) error {
-	nodes := c.lab.NodeNames()
-	for i := 0; c.protectedController != nil && (c.protectedController.Spec.NodeName == string(f.node) || f.node == protectedNode); i++ {
-		f.node = nodes[i]
+// nodeToPowerOff spares the node of the protected controller, which the schedule does not know.
+func nodeToPowerOff(_ context.Context, c *cluster, planned lab.Host) (lab.Host, error) {
+	if c.protectedController == nil || c.protectedController.Spec.NodeName != string(planned) {
+		return planned, nil
 	}
+	for _, node := range c.lab.NodeNames() {
+		if node != planned && node != protectedNode {
+			return node, nil
+		}
+	}
+	return "", errors.New("all nodes are protected")
+}
+
+func cutPower(ctx context.Context, c *cluster, f fault) error {
 	if err := c.lab.Kill(ctx, f.node); err != nil {
 		return err
 	}
@@ -128,17 +136,19 @@ func (c *cluster) setExcludeLabel(ctx context.Context, node lab.Host, value stri
 	})
 }
 
-// drainNode drains a node. It chooses another node if the planned node has no web pod.
-func drainNode(ctx context.Context, c *cluster, f fault) error {
+// nodeToDrain returns a node with a web pod, or "" if there is none.
+func nodeToDrain(ctx context.Context, c *cluster, planned lab.Host) (lab.Host, error) {
 	pods, err := c.client.CoreV1().Pods("default").List(ctx, metav1.ListOptions{LabelSelector: "app=web"})
 	if err != nil {
-		return err
+		return "", err
 	}
-	f.node = nodeWithPod(pods.Items, f.node)
+	return nodeWithPod(pods.Items, planned), nil
+}
+
+func drainNode(ctx context.Context, c *cluster, f fault) error {
 	if f.node == "" {
 		return fmt.Errorf("%w: no node has a pod", errNoEffect)
 	}
-	c.log.debugf("draining %s", f.node)
 	return errors.Join(
 		herald.Drain(ctx, c.lab, f.node, "app=web"),
 		c.lab.AwaitRollout(ctx, "default", "deployment/web"),

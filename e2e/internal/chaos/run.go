@@ -99,7 +99,11 @@ func (r *runner) run(ctx context.Context) (err error) {
 }
 
 // runRound injects the faults of a round, waits until the cluster is stable, and checks it.
-func (r *runner) runRound(ctx context.Context, current round) error {
+func (r *runner) runRound(ctx context.Context, planned round) error {
+	current, err := r.chooseNodes(ctx, planned)
+	if err != nil {
+		return err
+	}
 	r.log.startRound()
 	r.log.infof("round %d: %s", current.number, current)
 	start := time.Now()
@@ -130,6 +134,22 @@ func (r *runner) runRound(ctx context.Context, current round) error {
 	r.report.add(injected, m, violations)
 	r.logResult(current, m, violations)
 	return err
+}
+
+// chooseNodes returns the round with the nodes that its faults will hit, for the log and the checks.
+func (c *cluster) chooseNodes(ctx context.Context, planned round) (round, error) {
+	chosen := round{number: planned.number}
+	for _, f := range planned.faults {
+		if f.chooseNode != nil {
+			node, err := f.chooseNode(ctx, c, f.node)
+			if err != nil {
+				return round{}, fmt.Errorf("%s: choose the node: %w", f, err)
+			}
+			f.node = node
+		}
+		chosen.faults = append(chosen.faults, f)
+	}
+	return chosen, nil
 }
 
 // injectFaults injects all faults of a round at the same time and returns when all are repaired. The returned round has only

@@ -23,6 +23,9 @@ type faultKind struct {
 	silences  bool // the node may stop answering pings, so Herald may take its pods out of Services
 	// The duration of a fault is random between these values.
 	minDuration, maxDuration time.Duration
+	// chooseNode, if set, may replace the planned node when the round begins. Only exclusive kinds
+	// have it, because another fault of the round could be on the new node.
+	chooseNode func(ctx context.Context, c *cluster, planned lab.Host) (lab.Host, error)
 	// inject causes the fault, waits for its duration, and repairs it.
 	inject func(context.Context, *cluster, fault) error
 }

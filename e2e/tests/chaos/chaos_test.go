@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"flag"
-	"io"
 	"os"
 	"testing"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/chaos"
 	"github.com/herald-lb/herald/e2e/internal/chaos/arpprobe"
 	"github.com/herald-lb/herald/e2e/internal/herald"
+	"github.com/herald-lb/herald/e2e/internal/must"
 )
 
 func TestMain(m *testing.M) {
@@ -24,8 +24,11 @@ func TestMain(m *testing.M) {
 var labName = flag.String("lab", "chaos", "name of the lab")
 
 // TestEachKindOfFaultOnce is a short version of "make chaos". With this seed, many rounds have several faults.
+// All events are in build/LAB.log.
 func TestEachKindOfFaultOnce(t *testing.T) {
-	o := chaos.Options{Lab: *labName, Root: "../../..", Seed: 183, APIOutage: 5 * time.Second, Out: os.Stdout, Log: io.Discard}
+	events := must.Get(os.Create("../../../build/" + *labName + ".log"))(t)
+	defer events.Close()
+	o := chaos.Options{Lab: *labName, Root: "../../..", Seed: 183, APIOutage: 5 * time.Second, Out: os.Stdout, Log: events}
 	report, err := chaos.Run(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
