@@ -22,7 +22,9 @@ import (
 
 	"github.com/herald-lb/herald/e2e/internal/herald"
 	"github.com/herald-lb/herald/e2e/internal/must"
+	"github.com/herald-lb/herald/e2e/internal/probe"
 	"github.com/herald-lb/herald/e2e/lab"
+	"github.com/herald-lb/herald/e2e/lab/router"
 )
 
 // ingressPods is the part that the Deployment and the DaemonSet share. The pods stop like those of an ingress controller.
@@ -162,6 +164,9 @@ type damage struct {
 	// attempts are the new connections, and failures the errors of those that were refused, timed out or lost a packet.
 	attempts int
 	failures []error
+	// rerouted counts the new connections that were reset while the router changed their route.
+	// With plain ECMP, the end of such a handshake goes to a node that has not seen its start.
+	rerouted int
 	// open are the connections that were open before the change. broken counts those that broke while their pod still answered.
 	open, broken int
 }
@@ -171,8 +176,9 @@ func (d damage) someFailed() bool { return len(d.failures) > 0 }
 func (d damage) noneBroken() bool { return d.broken == 0 }
 
 func (d damage) String() string {
-	return fmt.Sprintf("%d of %d new connections failed, and %d of %d open connections broke before their pod exited; first errors: %v",
-		len(d.failures), d.attempts, d.broken, d.open, d.failures[:min(3, len(d.failures))])
+	return fmt.Sprintf("%d of %d new connections failed, %d were rerouted in their handshake, "+
+		"and %d of %d open connections broke before their pod exited; first errors: %v",
+		len(d.failures), d.attempts, d.rerouted, d.broken, d.open, d.failures[:min(3, len(d.failures))])
 }
 
 // measure adds the damage that a change causes.
@@ -180,6 +186,9 @@ func (d *damage) measure(ctx context.Context, t *testing.T, addresses []netip.Ad
 	t.Helper()
 	open := holdConnections(ctx, t, addresses)
 	defer open.stop()
+	routes, err := router.WatchKernelRoutes(cluster, lab.Router)
+	must.Succeed(t, err)
+	defer routes.Stop()
 	clients, err := herald.StartSlowClients(ctx, cluster, lab.Far, addresses)
 	must.Succeed(t, err)
 	defer clients.Stop()
@@ -189,16 +198,30 @@ func (d *damage) measure(ctx context.Context, t *testing.T, addresses []netip.Ad
 
 	clients.Stop()
 	for i, client := range clients {
+		afterReset := false // a series of resets has another cause
 		for _, attempt := range client.Attempts() {
 			d.attempts++
-			if attempt.Err != nil {
+			switch {
+			case attempt.Reset() && !afterReset && routeChangedDuring(attempt, addresses[i], routes):
+				d.rerouted++
+			case attempt.Err != nil:
 				d.failures = append(d.failures, fmt.Errorf("%s to %s: %w", attempt.Start.Format(time.StampMilli), addresses[i], attempt.Err))
 			}
+			afterReset = attempt.Reset()
 		}
 	}
 	open.stop()
 	d.open += open.opened
 	d.broken += int(open.broken.Load())
+}
+
+func routeChangedDuring(a probe.Attempt, to netip.Addr, routes *router.KernelRouteWatch) bool {
+	// An event has the time at which the test read it.
+	const readDelay = 100 * time.Millisecond
+	end := a.Start.Add(a.Took + readDelay)
+	return slices.ContainsFunc(routes.Events(), func(e router.KernelRouteEvent) bool {
+		return e.Prefix.Contains(to) && e.At.After(a.Start) && e.At.Before(end)
+	})
 }
 
 // heldConnections are open connections, each with a request every 200 ms.
