@@ -203,7 +203,7 @@ check-rest:
 .PHONY: test-all
 test-all: ## Run "make check" and all long suites; SUITE=NAME runs only one: fuzz, oldest, newest, or one in e2e/suites.txt (root)
 ifeq ($(SUITE),)
-	@tools/steps.sh check:35:15 fuzz:25:15 test-suites:230:210 test-oldest:6:6 test-newest:25:6
+	@tools/steps.sh check:38:24 fuzz:25:15 test-suites:230:210 test-oldest:6:6 test-newest:25:6
 else ifeq ($(SUITE),fuzz)
 	$(MAKE) fuzz
 else ifneq ($(filter oldest newest,$(SUITE)),)
