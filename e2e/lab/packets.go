@@ -6,27 +6,24 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"slices"
-	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/herald-lb/herald/e2e/lab/forwarder"
 )
 
-// Delivery decides what happens to one packet. It returns a delay for each copy of the packet to deliver. An empty list drops the packet.
-// Packets with different delays can change their order.
-type Delivery func() []time.Duration
-
 // DisturbPackets calls the function "during". While that function runs, the Delivery decides what happens to each packet from and to a host.
-// Not all kernels have tc-netem(8), so this process forwards the packets between the port of the host and the switch.
-func (l *Lab) DisturbPackets(ctx context.Context, network Network, host Host, deliver Delivery, during func() error) (err error) {
+// Not all kernels have tc-netem(8), so a forwarder connects the port of the host with the switch.
+// The program must call [forwarder.Init].
+func (l *Lab) DisturbPackets(ctx context.Context, network Network, host Host, deliver forwarder.Delivery, during func() error) (err error) {
 	port, bridge := network.port(host), segments[network].bridge
-	own, other := port+"-a", port+"-b" // a veth pair: one end for this process, one end for the switch
+	own, other := port+"-a", port+"-b" // a veth pair: one end for the forwarder, one end for the switch
 	err = l.setPort(ctx, network, host, fmt.Sprintf("link add %s type veth peer name %s", own, other), "link set "+own+" up", "link set "+other+" up")
 	if err != nil {
 		return err
 	}
 	defer func() {
-		err = errors.Join(err, l.setPort(ctx, network, host, "link delete "+own, fmt.Sprintf("link set %s master %s", port, bridge)))
+		err = errors.Join(err, l.setPort(ctx, network, host, "link delete "+own))
 	}()
 	var sockets [2]*os.File
 	for i, link := range []string{port, own} {
@@ -39,9 +36,17 @@ func (l *Lab) DisturbPackets(ctx context.Context, network Network, host Host, de
 		}
 		defer sockets[i].Close()
 	}
-	go forward(sockets[0], sockets[1], deliver)
-	go forward(sockets[1], sockets[0], deliver)
-	if err := l.setPort(ctx, network, host, "link set "+port+" nomaster", fmt.Sprintf("link set %s master %s", other, bridge)); err != nil {
+	stop, err := forwarder.Start(ctx, sockets[0], sockets[1], deliver)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, stop()) }()
+	// The new port joins the switch first. Leaving can take so long that the host counts as dead.
+	replace := func(old, next string) error {
+		return l.setPort(ctx, network, host, "link set "+next+" master "+bridge, "link set "+old+" nomaster")
+	}
+	defer func() { err = errors.Join(err, replace(other, port)) }()
+	if err := replace(port, other); err != nil {
 		return err
 	}
 	return during()
@@ -68,18 +73,4 @@ func openPacketSocket(name string) (*os.File, error) {
 		return nil, errors.Join(err, socket.Close())
 	}
 	return socket, nil
-}
-
-// forward forwards packets until the source socket is closed.
-func forward(from, to *os.File, deliver Delivery) {
-	for buffer := make([]byte, 1<<17); ; {
-		n, err := from.Read(buffer)
-		if errors.Is(err, os.ErrClosed) {
-			return
-		}
-		packet := slices.Clone(buffer[:n])
-		for _, delay := range deliver() {
-			time.AfterFunc(delay, func() { _, _ = to.Write(packet) }) // the packet is lost if the link is down
-		}
-	}
 }

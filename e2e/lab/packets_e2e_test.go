@@ -11,7 +11,13 @@ import (
 
 	"github.com/herald-lb/herald/e2e/internal/must"
 	"github.com/herald-lb/herald/e2e/lab"
+	"github.com/herald-lb/herald/e2e/lab/forwarder"
 )
+
+func TestMain(m *testing.M) {
+	forwarder.Init()
+	m.Run()
+}
 
 func TestDisturbPackets(t *testing.T) {
 	l := up(t, lab.Options{Name: "labpackets", Networks: 2, NetworkOnly: true})
@@ -25,14 +31,14 @@ func TestDisturbPackets(t *testing.T) {
 		checkPing("undisturbed", "2 received") // this ping also makes the client learn the MAC address
 		for _, c := range []struct {
 			packets string
-			delays  []time.Duration
+			delays  forwarder.Delivery
 			want    string
 		}{
-			{"delayed", []time.Duration{time.Second}, "time=2"}, // a second in each direction
-			{"duplicated", []time.Duration{0, 0}, "2 received, +"},
+			{"delayed", forwarder.Delivery{{Fixed: time.Second}}, "time=2"}, // a second in each direction
+			{"duplicated", forwarder.Delivery{{}, {}}, "2 received, +"},
 			{"lost", nil, "0 received"},
 		} {
-			must.Succeed(t, l.DisturbPackets(t.Context(), network, "node1", func() []time.Duration { return c.delays }, func() error {
+			must.Succeed(t, l.DisturbPackets(t.Context(), network, "node1", c.delays, func() error {
 				checkPing(c.packets, c.want)
 				return nil
 			}))
@@ -61,7 +67,7 @@ func TestDisturbPacketsForwardsLargeTransfers(t *testing.T) {
 			}()
 		}
 	}()
-	immediately := func() []time.Duration { return []time.Duration{0} }
+	immediately := forwarder.Delivery{{}}
 	must.Succeed(t, l.DisturbPackets(t.Context(), lab.LAN, "node1", immediately, func() error {
 		for _, address := range []string{lab.AddressesOf("node1").V4.String(), "[" + lab.AddressesOf("node1").V6.String() + "]"} {
 			conn, err := l.Dial(t.Context(), lab.Client, "tcp", address+":8000")

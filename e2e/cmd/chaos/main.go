@@ -12,10 +12,12 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/chaos"
 	"github.com/herald-lb/herald/e2e/internal/chaos/arpprobe"
 	"github.com/herald-lb/herald/e2e/internal/program"
+	"github.com/herald-lb/herald/e2e/lab/forwarder"
 )
 
 func main() {
 	arpprobe.Init()
+	forwarder.Init()
 	program.Main(run)
 }
 

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"time"
 
 	"github.com/herald-lb/herald/e2e/internal/herald"
 	"github.com/herald-lb/herald/e2e/lab"
+	"github.com/herald-lb/herald/e2e/lab/forwarder"
 )
 
 // networkLoss is a way in which a node loses a network.
@@ -78,17 +78,16 @@ func (c *cluster) awaitRespondersWithout(ctx context.Context, node lab.Host, los
 }
 
 // Ways in which a link disturbs packets.
-
-// slow delays packets so much that the node answers the pings of other nodes too late.
-func slow() []time.Duration { return []time.Duration{35 * time.Millisecond} }
-
-func duplicating() []time.Duration { return []time.Duration{0, rand.N(10 * time.Millisecond)} }
-
-func reordering() []time.Duration { return []time.Duration{rand.N(10 * time.Millisecond)} }
+var (
+	// slow delays packets so much that the node answers the pings of other nodes too late.
+	slow        = forwarder.Delivery{{Fixed: 35 * time.Millisecond}}
+	duplicating = forwarder.Delivery{{}, {Jitter: 10 * time.Millisecond}}
+	reordering  = forwarder.Delivery{{Jitter: 10 * time.Millisecond}}
+)
 
 // disturbLink disturbs the link of a node to a random network. Other nodes may take over the node's addresses, but each address must have
 // exactly one responder while the link is disturbed.
-func disturbLink(deliver lab.Delivery) func(context.Context, *cluster, fault) error {
+func disturbLink(deliver forwarder.Delivery) func(context.Context, *cluster, fault) error {
 	return func(ctx context.Context, c *cluster, f fault) error {
 		network := choose(f.rand(), lab.LAN, lab.LAN2)
 		c.log.debugf("disturbing the packets of %s on %s", f.node, network.Link())

@@ -14,10 +14,12 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/chaos/arpprobe"
 	"github.com/herald-lb/herald/e2e/internal/herald"
 	"github.com/herald-lb/herald/e2e/internal/must"
+	"github.com/herald-lb/herald/e2e/lab/forwarder"
 )
 
 func TestMain(m *testing.M) {
 	arpprobe.Init()
+	forwarder.Init()
 	herald.RunTestMain(func(context.Context) (int, error) { return m.Run(), nil })
 }
 

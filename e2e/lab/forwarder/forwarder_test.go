@@ -1,4 +1,4 @@
-package lab
+package forwarder
 
 import (
 	"os"
@@ -24,22 +24,17 @@ func cable(t *testing.T) (near, far *os.File) {
 func TestForwardDeliversEachCopy(t *testing.T) {
 	sender, from := cable(t)
 	to, receiver := cable(t)
-	deliveries := [][]time.Duration{{0, time.Millisecond}, {}, {0}}
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		forward(from, to, func() []time.Duration {
-			next := deliveries[0]
-			deliveries = deliveries[1:]
-			return next
-		})
+		forward(from, to, Delivery{{}, {Jitter: time.Millisecond}})
 	}()
-	for _, packet := range []string{"twice", "lost", "once"} {
+	for _, packet := range []string{"a", "b"} {
 		if _, err := sender.WriteString(packet); err != nil {
 			t.Fatal(err)
 		}
 	}
-	received := make([]string, 3)
+	received := make([]string, 4)
 	for i := range received {
 		buffer := make([]byte, 10)
 		n, err := receiver.Read(buffer)
@@ -48,7 +43,7 @@ func TestForwardDeliversEachCopy(t *testing.T) {
 		}
 		received[i] = string(buffer[:n])
 	}
-	if slices.Sort(received); !slices.Equal(received, []string{"once", "twice", "twice"}) {
+	if slices.Sort(received); !slices.Equal(received, []string{"a", "a", "b", "b"}) {
 		t.Errorf("got %q", received)
 	}
 	from.Close()
