@@ -70,6 +70,17 @@ func (p *Policies) record(last *atomic.Bool, result error) {
 	}
 }
 
+// firstTest is like refresh, but a missing policy gets a second chance. In a new installation, the
+// API server may not have loaded a policy yet that was applied together with this controller.
+func (p *Policies) firstTest(ctx context.Context) time.Duration {
+	pause := p.refresh(ctx)
+	anyMissing := p.missingForPods.Load() || p.missingForSlices.Load() || p.missingForWrites.Load()
+	if anyMissing && wake.Pause(ctx, policyRetry) {
+		pause = p.refresh(ctx)
+	}
+	return pause
+}
+
 // refresh tests all policies. It returns the pause before the next test.
 func (p *Policies) refresh(ctx context.Context) time.Duration {
 	if p.options.Pod.Name == "" {

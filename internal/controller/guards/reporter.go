@@ -50,7 +50,8 @@ func (g *Reporter) SnapshotTaken() { g.changed.Notify() }
 // Start reports until ctx ends.
 func (g *Reporter) Start(ctx context.Context) error {
 	var reported []string
-	nextTest := time.After(0)
+	nextTest := time.After(g.policies.firstTest(ctx))
+	g.changed.Notify()
 	for {
 		select {
 		case <-ctx.Done():

@@ -67,6 +67,39 @@ func TestAMissingPolicyIsReportedWhileItLasts(t *testing.T) {
 	})
 }
 
+func TestAPolicyThatIsLoadedLateIsNeverReported(t *testing.T) {
+	for name, tc := range map[string]struct {
+		loadedAfter time.Duration
+		want        string
+	}{
+		"late":    {policyRetry / 2, ""},
+		"missing": {time.Hour, noWritePolicy},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				loaded := time.Now().Add(tc.loadedAfter)
+				api := clustertest.AnsweringDryRuns(t, func() error {
+					if time.Now().Before(loaded) {
+						return nil
+					}
+					return clustertest.ErrRefusedByPolicy
+				})
+				var state missingGuards
+				var output strings.Builder
+				policies := NewPolicies(api, Options{Pod: types.NamespacedName{Name: "controller"}})
+				source := snapshot.NewSource(snapshot.Options{})
+				reports := NewReporter(log.NewLogfmtLogger(&output), &state, source, policies)
+				go func() { _ = reports.Start(t.Context()) }()
+				time.Sleep(policyRetry + time.Second)
+				synctest.Wait()
+				if got := state.Load(); got != tc.want || (output.Len() == 0) != (tc.want == "") {
+					t.Errorf("got %q, want %q; the log has:\n%s", got, tc.want, &output)
+				}
+			})
+		})
+	}
+}
+
 // The dry runs concern a Secret, the webhook configuration and the CRD, in this order.
 func TestEachUnconfinedWriteIsReported(t *testing.T) {
 	refused, noRole := clustertest.ErrRefusedByPolicy, clustertest.ErrNoRole
