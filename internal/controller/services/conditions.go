@@ -25,6 +25,9 @@ const (
 	// conditionsPause is the delay between a change and the update of conditions. All changes in this time cause one
 	// write. The delay hides the short gap while an address moves to another node.
 	conditionsPause = time.Second
+	// reportWait is how long a speaker may take to report that it announces a Service which was not
+	// announced before. On a busy node, or after a failover, that takes seconds.
+	reportWait = 5 * time.Second
 	// conditionsPace and conditionsBurst limit the API requests for conditions, per second and in a burst. If all routers fail, the
 	// conditions of thousands of Services change at once.
 	conditionsPace  = 100
@@ -46,8 +49,8 @@ type Announcers interface {
 type conditions struct {
 	*Writer
 	pace flowcontrol.RateLimiter
-	// unannounced holds the Services that are no longer announced, although their status still says Announced. The
-	// value is the time at which the controller noticed this.
+	// unannounced holds the Services for which a speaker's report may still arrive, so that their
+	// condition has not changed yet. The value is the time at which the controller began to wait.
 	unannounced map[lb.ServiceKey]time.Time
 	backfill    backfill
 }
@@ -143,15 +146,12 @@ func (s *conditions) announced(ctx context.Context, svc *corev1.Service, read lb
 	moveMayHelp := survey.AllPodsDead(service.Endpoints).Reason == ""
 	if moveMayHelp && getsWorse(svc, now) {
 		// While an address moves to another node, there may be no announcer for a moment.
-		if s.unannounced[read.Key].IsZero() {
-			s.unannounced[read.Key] = time.Now()
-		}
-		if time.Since(s.unannounced[read.Key]) < conditionsPause {
+		if s.doubtedFor(read.Key) < conditionsPause {
 			return kube.Condition{}, conditionsPause, nil
 		}
 	}
-	delete(s.unannounced, read.Key)
 	if now.Reason != "" {
+		delete(s.unannounced, read.Key)
 		return now, 0, nil
 	}
 	why := planner.ExplainUnannounceable(read)
@@ -163,7 +163,27 @@ func (s *conditions) announced(ctx context.Context, svc *corev1.Service, read lb
 		why = planner.ExplainUnannounced(read, endpoints)
 		again = recheckPause(svc)
 	}
+	if why.Reason == lb.AnnounceFailed && mayStillBeReported(svc) {
+		if left := reportWait - s.doubtedFor(read.Key); left > 0 {
+			return kube.Condition{}, left, nil
+		}
+	}
+	delete(s.unannounced, read.Key)
 	return notAnnounced(why), again, nil
+}
+
+// doubtedFor returns the time since the first call for a Service whose condition has to change.
+func (s *conditions) doubtedFor(key lb.ServiceKey) time.Duration {
+	if s.unannounced[key].IsZero() {
+		s.unannounced[key] = time.Now()
+	}
+	return time.Since(s.unannounced[key])
+}
+
+// mayStillBeReported reports whether a Service has only just become one that nodes can announce.
+func mayStillBeReported(svc *corev1.Service) bool {
+	shown := meta.FindStatusCondition(svc.Status.Conditions, kube.Announced)
+	return shown == nil || shown.Status == metav1.ConditionFalse && shown.Reason != lb.AnnounceFailed.InCamelCase()
 }
 
 // getsWorse reports whether the condition Announced stops being True, or begins to miss an address.

@@ -171,6 +171,18 @@ func TestAServiceShowsWhyItIsUnannouncedAfterASecond(t *testing.T) {
 	})
 }
 
+func TestASlowReportIsNoFailure(t *testing.T) {
+	whileLeading(t, func(_ *testing.T, c *cluster) {
+		c.Create(podOn("node-a"))
+		c.Create(clustertest.Service("web", 0))
+		c.reconcileNamed("web")
+		time.Sleep(reportWait)
+		c.announce(nodeA)
+		c.pause()
+		c.WantEvents(`Normal web: IPAllocated: Assigned IP ["192.0.2.1"]`)
+	})
+}
+
 func TestTheEndpointsOfAnUnannouncedServiceAreReadWithGrowingPauses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		svc := clustertest.Service("web", 0)
