@@ -145,6 +145,9 @@ func publish(ctx context.Context, s settings, registry *registry) error {
 
 // install changes the cluster. It replaces no running pod before all nodes have the images.
 func (c *cluster) install(ctx context.Context, m manifest, migrates bool) error {
+	if migrates {
+		say("Replacing MetalLB. %s", migrationCost)
+	}
 	if err := c.apply(ctx, m.ofKind("Namespace")); err != nil {
 		return err
 	}

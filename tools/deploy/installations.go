@@ -98,7 +98,11 @@ func (i installation) String() string {
 	return text
 }
 
-const readMigrate = "Herald can replace MetalLB node by node, and Services keep their addresses. Read " + docs + "migrate/_index.md first.\n"
+// migrationCost is what a user must know before a migration.
+const migrationCost = "Services keep their addresses, but open connections break, over layer 2 and over BGP."
+
+const readMigrate = "Herald can replace MetalLB node by node.\n" + migrationCost + "\n" +
+	"Read " + docs + "migrate/_index.md first.\n"
 
 // checkReplace returns an error unless the manifest may replace the installation. Next to it, two controllers would assign addresses.
 func (i installation) checkReplace(migrate bool) error {

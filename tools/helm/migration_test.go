@@ -44,6 +44,14 @@ func TestTheNotesWarnWhenGossipIsOff(t *testing.T) {
 	}
 }
 
+func TestTheNotesWarnThatOnDeleteLeavesTheFormerSpeakers(t *testing.T) {
+	for values, warns := range map[string]bool{"": false, "speaker: {updateStrategy: {type: OnDelete}}": true} {
+		if notes := render(t, values).notes; strings.Contains(notes, "you delete their pods") != warns {
+			t.Errorf("%q: want a warning: %t\n%s", values, warns, notes)
+		}
+	}
+}
+
 // example returns the YAML block of a page that has the text.
 func example(t *testing.T, page, text string) string {
 	t.Helper()

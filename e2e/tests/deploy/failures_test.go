@@ -83,14 +83,16 @@ func TestMetalLBIsInstalled(t *testing.T) {
 	ctx, u := begin(t)
 	const containers = "kubectl -n metallb-system get daemonset/speaker -o jsonpath={.spec.template.spec.containers[*].name}"
 	must.Succeed(t, cluster.Apply(ctx, metalLB))
-	u.fails(makeDeploy, "MetalLB is installed in namespace metallb-system", "migrate/_index.md", "MIGRATE=yes")
+	u.fails(makeDeploy, "MetalLB is installed in namespace metallb-system", "open connections break",
+		"migrate/_index.md", "MIGRATE=yes")
 	u.fails("make undeploy PURGE=yes", "MetalLB is installed")
 	if crds, names := u.run("kubectl get crds -o name"), u.run(containers); crds != "" || names != "speaker frr" {
 		t.Fatalf("the cluster has changed: CRDs %q, containers %q", crds, names)
 	}
 
-	if output := u.run(makeDeploy + " MIGRATE=yes"); !strings.Contains(output, "kubectl herald status") {
-		t.Errorf("a migration should end with a check of the Services:\n%s", output)
+	output := u.run(makeDeploy + " MIGRATE=yes")
+	if !strings.Contains(output, "open connections break") || !strings.Contains(output, "kubectl herald status") {
+		t.Errorf("a migration should state its cost, and end with a check of the Services:\n%s", output)
 	}
 	u.wantBuiltImages(workstation.Images)
 	u.serve()
