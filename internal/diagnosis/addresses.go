@@ -212,7 +212,10 @@ func nodeLoads(nodes []lb.Node, addresses []Address) []NodeLoad {
 func (d *Diagnosis) WhoHas(addr netip.Addr) Announcements {
 	out := d.announcements(func(a Address) bool { return a.Address == addr })
 	found := mergeShared(out.Addresses)
+	shownBy := slices.IndexFunc(d.Unhandled, func(s Unhandled) bool { return slices.Contains(s.Unassigned, addr) })
 	switch {
+	case len(found) == 0 && shownBy >= 0:
+		out.Verdict = fmt.Sprintf("%s has the address %s, but Herald does not handle that Service.", d.Unhandled[shownBy].Key, addr)
 	case len(found) == 0 && d.Lacks("Service"):
 		out.Verdict = fmt.Sprintf("It is unknown whether a Service has the address %s.", addr)
 	case len(found) == 0:

@@ -41,8 +41,8 @@ type Cluster struct {
 	Policies Policies
 	Sessions []v1beta1.BGPSessionState
 	Services []Service
-	// Unserved holds the Services of type LoadBalancer that have no address and are not Herald's, each with the reason why Herald ignores it.
-	Unserved map[lb.ServiceKey]string
+	// Unhandled holds the Services of type LoadBalancer that are not Herald's.
+	Unhandled []Unhandled
 	// If the user asks about one Service, the next four fields may lack the data of the other Services.
 	Announcers map[lb.ServiceKey][]outlook.Announcer
 	Endpoints  map[lb.ServiceKey][]lb.Endpoint

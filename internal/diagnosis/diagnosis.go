@@ -86,6 +86,9 @@ func newDiagnosis(c Cluster, sessions []v1beta1.BGPSessionStateStatus) *Diagnosi
 	allocator.RestoreQuarantine(config.Quarantine(c.Objects.Pools))
 	allocator.SetPools(configuration.Pools, configuration.PoolsIncomplete)
 	allocator.Restore(recorded)
+	for _, s := range c.Unhandled {
+		allocator.Avoid(s.Service)
+	}
 
 	view := plan.NewView(configuration, c.Objects.Nodes, c.States)
 	view.Speakers = readySpeakers(c)

@@ -69,6 +69,7 @@ func (d *Diagnosis) Overview() Overview {
 	o.Problems = append(o.Problems, slices.Concat(
 		apiProblems, findings, podProblems(d.Cluster), d.ReportedProblems(speakerReasons...), d.Policies.Problems(d.Cluster),
 		d.configProblems(), poolProblems, SessionProblems(sessions.Sessions), serviceProblems(faults),
+		d.abandonedProblems(),
 	)...)
 	o.Verdict = o.verdict(len(poolNotes) > 0, risks)
 	// Healthy clusters have these notes for ever, so they leave the verdict alone.

@@ -2,7 +2,6 @@ package diagnosis
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -37,15 +36,6 @@ func NotesOf(risks []Risk) (out []Problem) {
 		out = append(out, r.Notes...)
 	}
 	return out
-}
-
-func (d *Diagnosis) unservedNotes() []Problem {
-	if len(d.Unserved) == 0 {
-		return nil
-	}
-	first := slices.MinFunc(slices.Collect(maps.Keys(d.Unserved)), lb.ServiceKey.Compare)
-	message := fmt.Sprintf("%s has no address, and Herald does not handle it: %s", first, d.Unserved[first])
-	return []Problem{NewProblem(string(lb.NotLoadBalancer), FirstOf(message, len(d.Unserved)), "")}
 }
 
 // gossipNotes is silent about a single node, and about BGP, where the routers notice a failure.

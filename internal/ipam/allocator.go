@@ -224,11 +224,14 @@ func (a *Allocator) SetShown(key lb.ServiceKey, addrs []netip.Addr) {
 	a.wake(a.handovers.setLost(key, without(addrs, a.ledger.assignments[key].addresses), "")...)
 }
 
-// Release frees the addresses of a Service that is deleted or no longer handled.
-// Other Services go on avoiding the externalIPs that it still has.
-func (a *Allocator) Release(key lb.ServiceKey, externalIPs ...netip.Addr) {
-	a.remove(key)
-	a.Avoid(key, externalIPs)
+// Release frees the addresses of a Service that is deleted.
+func (a *Allocator) Release(key lb.ServiceKey) { a.Abandon(lb.Service{Key: key}) }
+
+// Abandon frees the addresses of a Service that Herald does not handle, except those that the
+// Service still shows. See [Allocator.Avoid].
+func (a *Allocator) Abandon(svc lb.Service) {
+	a.remove(svc.Key)
+	a.Avoid(svc)
 	a.serveWaiting()
 }
 

@@ -12,6 +12,7 @@ func (a *Allocator) assign(svc lb.Service) lb.Decision {
 	// Take back what the last decision has left open. A Service that moves starts again from what it had.
 	a.waiting.remove(svc.Key)
 	a.moves.cancel(svc.Key)
+	shown := a.ledger.shownBy(svc.Key)
 	a.ledger.dropWishes(svc.Key)
 
 	a.ledger.updateDispute(svc) // in a dispute, it may keep its address
@@ -20,6 +21,7 @@ func (a *Allocator) assign(svc lb.Service) lb.Decision {
 
 	// Record what this decision leaves open.
 	a.ledger.recordWishes(svc)
+	a.shownChanged(svc.Key, shown)
 	a.ledger.updateDispute(svc)
 	a.waiting.add(svc, d, missing)
 
@@ -79,7 +81,7 @@ func (a *Allocator) finishMoves(addr netip.Addr) {
 	}
 }
 
-// remove takes a Service out of all parts.
+// remove takes a Service out of all parts, except its wishes. The caller replaces those.
 func (a *Allocator) remove(key lb.ServiceKey) {
 	a.waiting.remove(key)
 	a.wake(a.handovers.setLost(key, nil, "")...)

@@ -9,10 +9,14 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// An address that no Service has may still be blocked: another machine uses it, or its pool withholds it for the cluster.
+// An address that no Service has may still be blocked: another machine uses it, a Service shows it,
+// or its pool withholds it for the cluster.
 
 // isBlocked reports whether something else than a Service has an address, so that no Service may get it now.
-func (l *ledger) isBlocked(a netip.Addr) bool {
+func (l *ledger) isBlocked(a netip.Addr) bool { return l.isUsedByMachine(a) || l.isShown(a) }
+
+// isUsedByMachine reports whether an address is in quarantine, or the cluster needs it.
+func (l *ledger) isUsedByMachine(a netip.Addr) bool {
 	p := l.pools.poolOf(a)
 	return l.quarantine.has(a) || p != nil && p.Withholds(a)
 }
@@ -20,8 +24,11 @@ func (l *ledger) isBlocked(a netip.Addr) bool {
 // isBlockedFor is like isBlocked, but knows that Services may have the address of a node from another load balancer, or from the time before
 // the node. Such a Service gets it again when it is recreated, and others may share it on ports that the node does not need.
 func (l *ledger) isBlockedFor(a netip.Addr, n need) bool {
+	if l.whyShown(a, noService, n.sharing).denies() {
+		return true
+	}
 	if !l.isWithheldForNode(a) {
-		return l.isBlocked(a)
+		return l.isUsedByMachine(a)
 	}
 	shares := len(l.users[a]) > 0 && !slices.ContainsFunc(n.sharing.ports, isCommonPort)
 	return !shares && !slices.Contains(n.regained, a)
@@ -42,8 +49,11 @@ func (l *ledger) regainedBy(key lb.ServiceKey) []netip.Addr {
 	return slices.DeleteFunc(l.reuse.addressesOf(key), func(a netip.Addr) bool { return !l.isWithheldForNode(a) })
 }
 
-// whyBlocked returns the cause of isBlocked, if there is one.
-func (l *ledger) whyBlocked(a netip.Addr) denial {
+// whyBlocked returns why an address is blocked for a Service, if there is a cause.
+func (l *ledger) whyBlocked(a netip.Addr, key lb.ServiceKey, s sharing) denial {
+	if why := l.whyShown(a, key, s); why.denies() {
+		return why
+	}
 	if why := l.quarantine.whyHeld(a); why.denies() {
 		return why
 	}
@@ -64,9 +74,9 @@ func (l *ledger) whyBlocked(a netip.Addr) denial {
 // ConflictOf returns why an address that a Service has or requests is not meant for it. The reason is empty if nothing is wrong.
 func (a *Allocator) ConflictOf(svc lb.Service) (reason lb.Reason, message string) {
 	for _, addr := range slices.Concat(svc.Addresses, a.pools.withNetworks(svc)) {
-		why := a.ledger.whyBlocked(addr)
+		why := a.ledger.whyBlocked(addr, svc.Key, sharingOf(svc))
 		switch {
-		case why.cause == usedByMachine:
+		case why.cause == usedByMachine, why.cause == shownByOther:
 			return lb.AddressInUse, why.text
 		case why.denies():
 			return lb.ClusterAddress, why.text
@@ -80,7 +90,7 @@ func (l *ledger) whyWithheld(pools []*pool, n need) denial {
 	for _, p := range pools {
 		for _, a := range slices.SortedFunc(maps.Keys(p.ClusterAddresses), netip.Addr.Compare) {
 			if l.isBlockedFor(a, n) && n.families.contains(a) && l.users[a].accept(n.sharing) {
-				return l.whyBlocked(a)
+				return l.whyBlocked(a, noService, n.sharing)
 			}
 		}
 	}

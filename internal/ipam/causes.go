@@ -27,6 +27,7 @@ const (
 	wrongFamilies      lb.Cause = "wrongFamilies"
 	notShareable       lb.Cause = "notShareable"
 	usedByMachine      lb.Cause = "usedByMachine"
+	shownByOther       lb.Cause = "shownByOther"
 	neededByCluster    lb.Cause = "neededByCluster"
 	apiAddress         lb.Cause = "apiAddress"
 	apiAddressUnknown  lb.Cause = "apiAddressUnknown"
@@ -103,6 +104,11 @@ var causes = []causeInfo{
 	{
 		usedByMachine, "%s is used by another machine, with the MAC address %s",
 		"Request another address, or remove this address from the other machine.",
+	},
+	{
+		shownByOther, "%s is in the status of %s, although Herald does not hold it for that Service",
+		"Delete that Service, or let its load balancer use addresses outside of Herald's pools. " +
+			"Or give this Service another address.",
 	},
 	{
 		neededByCluster, "%s is %s, and pool %q does not have allowClusterAddresses",

@@ -21,6 +21,7 @@
 //     crowds.go chooses the pace of the probes. blocked.go has all causes for which no Service may get a free address.
 //   - Who may share an address? sharing.go. What if a change breaks these rules for a moment? disputes.go.
 //   - How does a restored Service get its address back, and which free addresses do other Services avoid? wishes.go.
+//   - What if a Service shows an address that Herald has not assigned to it? shown.go.
 //   - How does a Service get its address back when a wrong edit of a pool is undone? displaced.go.
 //   - How do pools with nodeAddresses work? A Service gets a claim to its ports (ports.go, onnodes.go). nodelist.go turns the claim into addresses.
 //   - What if the network of a pool with followNetwork changes? renumber.go moves the Services.

@@ -101,7 +101,7 @@ func (f *finder) whyNotFound(n need) denial {
 	}
 	for _, addr := range n.addresses {
 		if f.ledger.isBlockedFor(addr, n) {
-			return f.ledger.whyBlocked(addr)
+			return f.ledger.whyBlocked(addr, noService, n.sharing)
 		}
 		if other, why := f.ledger.users[addr].conflict(noService, n.sharing); why != "" {
 			return deny(notShareable, addr, other, why)

@@ -33,7 +33,9 @@ func (f *finder) whyFull(pools []*pool, n need) denial {
 	if withheld.cause == apiAddress { // no setting frees that address, and the Service does not request it
 		withheld.cause = poolsFull
 	}
-	return joinDenials(full, noRange, f.whyNotShared(pools, n), f.quarantine.whyMany(pools, n.families), withheld)
+	shown := f.ledger.whyShownIn(pools, n)
+	quarantined := f.quarantine.whyMany(pools, n.families)
+	return joinDenials(full, noRange, f.whyNotShared(pools, n), quarantined, withheld, shown)
 }
 
 // describeLackingFamily names the first pool that has only one of the two families that a Service needs, or returns "".

@@ -128,7 +128,6 @@ func (l *ledger) free(key lb.ServiceKey) {
 // forget is like free, for a Service that is gone.
 func (l *ledger) forget(key lb.ServiceKey) {
 	l.free(key)
-	l.dropWishes(key)
 	delete(l.disputes.ends, key)
 	l.ports.dropClaim(key)
 	delete(l.ports.grants, key)

@@ -175,7 +175,8 @@ func (l *ledger) whyPortsTaken(p *pool, n need) denial {
 			}
 		}
 	}
-	return denial{}
+	isGranted := func(port lb.Port) bool { return slices.Contains(n.granted, port) }
+	return l.whyPortShown(wanted, slices.DeleteFunc(slices.Clone(n.ports), isGranted))
 }
 
 // whyReserved returns why a Service that has got some ports may not have all that it wants, if there is a cause.

@@ -27,6 +27,12 @@ func (a *Allocator) Usage() []Usage {
 				*blocked.of(addr.Is4())++
 			}
 		}
+		for addr := range a.ledger.wishes.by {
+			isOnlyShown := a.ledger.isShown(addr) && !a.ledger.isUsed(addr) && !a.ledger.isUsedByMachine(addr)
+			if isOnlyShown && a.pools.poolOf(addr) == p {
+				*blocked.of(addr.Is4())++
+			}
+		}
 		usage[i] = Usage{
 			Pool:         p.Name,
 			AssignedIPv4: p.assigned.v4, AssignedIPv6: p.assigned.v6,

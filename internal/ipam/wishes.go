@@ -10,7 +10,7 @@ import (
 )
 
 // A Service wishes for the addresses that it requests, remembers or lists in externalIPs, but does
-// not have. Other Services get these only if nothing else is free.
+// not have. Other Services get these only if nothing else is free. shown.go has a stronger wish.
 
 // demand says how much other Services want a free address.
 type demand int
@@ -20,6 +20,7 @@ const (
 	inMemory
 	inExternalIPs
 	inRequest
+	inStatus
 )
 
 // poolWait is how long a restored Service waits for a pool with its remembered address.
@@ -34,6 +35,8 @@ type wishes struct {
 type wish struct {
 	user
 	demand demand
+	// allPorts holds the ports of the Service, also if it has no sharing key.
+	allPorts []lb.Port
 }
 
 func newWishes() wishes {
@@ -42,13 +45,20 @@ func newWishes() wishes {
 
 // Expect records which addresses a Service requests or remembers, so that Services whose turn comes earlier avoid them.
 // The caller must pass the Service to Assign or Release later.
-func (a *Allocator) Expect(svc lb.Service) { a.ledger.recordWishes(svc) }
+func (a *Allocator) Expect(svc lb.Service) {
+	shown := a.ledger.shownBy(svc.Key)
+	a.ledger.recordWishes(svc)
+	a.shownChanged(svc.Key, shown)
+}
 
-// Avoid records the externalIPs of a Service that Herald does not handle, until Assign or Release.
-// kube-proxy sends the traffic for these addresses to that Service.
-func (a *Allocator) Avoid(key lb.ServiceKey, externalIPs []netip.Addr) {
-	a.ledger.dropWishes(key)
-	a.ledger.addWishes(lb.Service{Key: key}, externalIPs, inExternalIPs)
+// Avoid records what a Service that Herald does not handle shows in its status or lists in
+// externalIPs, until Assign or Release. kube-proxy sends the traffic for these addresses to it.
+func (a *Allocator) Avoid(svc lb.Service) {
+	shown := a.ledger.shownBy(svc.Key)
+	a.ledger.dropWishes(svc.Key)
+	a.ledger.addWishes(svc, svc.ExternalIPs, inExternalIPs)
+	a.ledger.addWishes(svc, svc.Unassigned, inStatus)
+	a.shownChanged(svc.Key, shown)
 }
 
 func (l *ledger) recordWishes(svc lb.Service) {
@@ -61,6 +71,9 @@ func (l *ledger) recordWishes(svc lb.Service) {
 	}
 	l.addWishes(svc, requested, inRequest)
 	l.addWishes(svc, without(svc.ExternalIPs, held), inExternalIPs)
+	if _, isOnNodes := l.ports.claims[svc.Key]; !isOnNodes {
+		l.addWishes(svc, without(svc.Unassigned, held), inStatus)
+	}
 	if len(svc.Request.Addresses) == 0 || svc.Request.Count > 1 {
 		lasting := l.pools.allowedFor(svc, held)
 		hasEnough := func(addr netip.Addr) bool {
@@ -73,7 +86,7 @@ func (l *ledger) recordWishes(svc lb.Service) {
 func (l *ledger) addWishes(svc lb.Service, addrs []netip.Addr, d demand) {
 	for _, addr := range addrs {
 		l.wishes.of[svc.Key] = append(l.wishes.of[svc.Key], addr)
-		l.wishes.by[addr] = append(l.wishes.by[addr], wish{user{svc.Key, sharingOf(svc)}, d})
+		l.wishes.by[addr] = append(l.wishes.by[addr], wish{user{svc.Key, sharingOf(svc)}, d, svc.Ports})
 	}
 }
 

@@ -71,6 +71,7 @@ func Service(svc *corev1.Service) lb.Service {
 		Displaced:       remembered(svc, lb.DisplacedAddressesAnnotation),
 		ExternalIPs:     ExternalIPs(svc),
 		Addresses:       Held(svc),
+		Unassigned:      Unassigned(svc),
 		Pool:            lb.PoolName(svc.Annotations[annotationAllocatedFrom]),
 		Homes:           homes(svc),
 		FamilyPolicy:    lb.SingleStack,
@@ -96,6 +97,27 @@ func Service(svc *corev1.Service) lb.Service {
 		out.Ports = append(out.Ports, lb.Port{Protocol: string(cmp.Or(p.Protocol, corev1.ProtocolTCP)), Number: uint16(p.Port)})
 	}
 	return out
+}
+
+// Unhandled converts a Service that Herald does not handle.
+func Unhandled(svc *corev1.Service) lb.Service {
+	out := Service(svc)
+	out.Unassigned = Ingress(svc)
+	return out
+}
+
+// Unassigned returns the addresses that another program has written into the status of a Service.
+func Unassigned(svc *corev1.Service) []netip.Addr {
+	switch {
+	case nodePool(svc) != "":
+		return nil
+	case isForeign(svc):
+		return Ingress(svc)
+	case len(foreignIngress(svc.ManagedFields)) == 0:
+		return nil
+	}
+	held := Held(svc)
+	return slices.DeleteFunc(Ingress(svc), func(a netip.Addr) bool { return slices.Contains(held, a) })
 }
 
 // isForeign reports whether the status shows an address or a host name of another load balancer, and Herald has assigned no address.

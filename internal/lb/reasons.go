@@ -62,7 +62,7 @@ var conflictReasons = ReasonGroup{
 	Title: "Conflicts with other machines",
 	Where: "events and condition metallb.io/AddressConflict of the Service; events of the IPAddressPool; conditions of the speakers' ConfigurationStates",
 	Reasons: []ReasonInfo{
-		{AddressInUse, "Another machine uses an address that the Service has or requests.", "Find the machine by the MAC address in the message; then remove the address from it, or request another address with the annotation metallb.io/loadBalancerIPs."},
+		{AddressInUse, "Another machine uses an address that the Service has or requests, or another Service shows it.", "Find the Service, or the machine by the MAC address in the message; then remove the address from it, or request another address with the annotation metallb.io/loadBalancerIPs."},
 		{ClusterAddress, "The Service has or requests an address that the cluster needs, such as that of a node or a router.", "Request another address with the annotation metallb.io/loadBalancerIPs, or set allowClusterAddresses in the pool if the message names that field and this is on purpose."},
 		{Quarantine, "Other machines use free addresses of the pool, so Herald does not assign these.", "Remove these addresses from the pool; look for a DHCP range or another cluster that overlaps with it."},
 		{ProxyARP, "A machine answers probes for every address, so Herald ignores its answers.", "If clients reach that machine instead of a Service, turn off its proxy ARP."},

@@ -45,6 +45,9 @@ type Service struct {
 	// Addresses lists the addresses in the Service's status, in the same order. If another program has overwritten them, this field lists the
 	// addresses that Herald assigned.
 	Addresses []netip.Addr
+	// Unassigned lists the addresses that the status shows, although Herald has not assigned them
+	// to the Service, or no longer handles it.
+	Unassigned []netip.Addr
 	// Homes is empty unless the Service has several addresses of one family, or has had them.
 	Homes Homes
 	// OnNodes means that the Service has its ports on the addresses of the nodes of its pool. NodeAddresses then holds the addresses in its

@@ -3,6 +3,7 @@
 package allocation
 
 import (
+	"fmt"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -44,6 +45,25 @@ func TestHandledServices(t *testing.T) {
 		for _, svc := range []*corev1.Service{none, other} {
 			f.awaitAddresses(svc, "")
 		}
+	})
+	f.subtest("after a change of the class, a Service keeps its address, without conditions", func(f *fixture) {
+		former := f.createService("former")
+		f.awaitAddresses(former, "handled", "10.1.0.0")
+		useController(f.ctx, f.T, controllerKubeconfig, "--lb-class=example.com/ours")
+		ours := f.createService("our-class", withClass("example.com/ours"))
+		f.awaitAddresses(ours, "handled", "10.1.0.1")
+		f.await("the removal of the conditions", func() error {
+			if conditions := f.get(former).Status.Conditions; len(conditions) > 0 {
+				return fmt.Errorf("the conditions are %v", conditions)
+			}
+			return nil
+		})
+		f.awaitAddresses(former, "handled", "10.1.0.0")
+
+		next := f.createService("next", withClass("example.com/ours"), requestAddresses("10.1.0.0"))
+		f.awaitFailure(next, "AllocationFailed", "10.1.0.0 is in the status of default/former")
+		f.deleteService(former)
+		f.awaitAddresses(next, "handled", "10.1.0.0")
 	})
 }
 

@@ -178,14 +178,14 @@ func (a *Allocator) Addresses(key lb.ServiceKey) (out []netip.Addr) {
 	return out
 }
 
-// Remove frees and returns the addresses of a Service that was deleted or is no longer handled.
-// Other Services go on avoiding the externalIPs that it still has.
-func (a *Allocator) Remove(key lb.ServiceKey, externalIPs ...netip.Addr) (held []netip.Addr) {
+// Remove frees and returns the addresses of a Service that Herald does not handle. Other Services
+// go on avoiding those that it still shows or lists. Of a deleted Service, pass only the key.
+func (a *Allocator) Remove(svc lb.Service) (held []netip.Addr) {
 	a.Use(func(assignments *ipam.Allocator) {
-		held = assignments.Addresses(key)
-		assignments.Release(key, externalIPs...)
+		held = assignments.Addresses(svc.Key)
+		assignments.Abandon(svc)
 		if a.removed != nil {
-			a.removed[key] = true
+			a.removed[svc.Key] = true
 		}
 	})
 	return held

@@ -30,7 +30,7 @@ func TestALoadWakesTheServicesThatGetAnAddress(t *testing.T) {
 	pools := poolsOf(t, "192.0.2.1/32")
 	gone, web := kube.Service(clustertest.Service("gone", 0)), kube.Service(clustertest.Service("web", 1))
 	a.Prepare(pools, nil)
-	a.Remove(gone.Key)
+	a.Remove(lb.Service{Key: gone.Key})
 	a.Load(pools, nil, []lb.Service{gone, web})
 	if got := lb.JoinAddresses(a.Addresses(web.Key)); got != "192.0.2.1" {
 		t.Errorf("the remaining Service has %q", got)
@@ -74,7 +74,7 @@ func TestAServiceDeletedDuringAListCallGetsNoAddress(t *testing.T) {
 	blue := lb.Config{Pools: []lb.Pool{{Name: "blue", AutoAssign: true, Ranges: []lb.Range{{First: netip.MustParseAddr("192.0.2.1"), Last: netip.MustParseAddr("192.0.2.1")}}}}}
 	a.Prepare(blue, nil)
 	listed := kube.Service(clustertest.Service("deleted", 0))
-	a.Remove(listed.Key)
+	a.Remove(lb.Service{Key: listed.Key})
 	a.Load(blue, nil, []lb.Service{listed})
 	if got := a.Decide(kube.Service(clustertest.Service("new", 1))); len(got.Addresses) != 1 {
 		t.Errorf("the next Service gets %+v, want the address of the deleted Service", got)

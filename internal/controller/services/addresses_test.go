@@ -97,10 +97,10 @@ func TestAServiceThatBecomesAClusterIPLosesItsAddress(t *testing.T) {
 
 func TestAServiceOfAnotherClassIsNotChanged(t *testing.T) {
 	other := "example.com/other"
-	c := newCluster(t, clustertest.Pool("blue", "192.0.2.1/32"),
+	c := newCluster(t, clustertest.Pool("blue", "192.0.2.1-192.0.2.2"),
 		clustertest.Service("theirs", 0, clustertest.Holding("192.0.2.1", "theirs"), func(svc *corev1.Service) { svc.Spec.LoadBalancerClass = &other }), clustertest.Service("ours", 1))
 	c.reconcileNamed("theirs", "ours")
-	c.WantStatuses(map[string]string{"theirs": "192.0.2.1 theirs", "ours": "192.0.2.1 blue"})
+	c.WantStatuses(map[string]string{"theirs": "192.0.2.1 theirs", "ours": "192.0.2.2 blue"})
 	c.WantWrites(1)
 }
 

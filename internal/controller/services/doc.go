@@ -8,6 +8,7 @@
 // everybody who may edit a Service could change that. In case it is removed as well, every replica remembers the addresses for a while.
 //
 //   - services.go: how does a Service get its address?
+//   - unhandled.go: what happens to a Service that Herald does not handle, or no longer?
 //   - poolcheck.go: what if a new Service arrives before an older change of a pool?
 //   - nodelists.go: what does a Service show whose pool has nodeAddresses?
 //   - conditions.go: when are conditions written? conflicts.go: what does AddressConflict say?

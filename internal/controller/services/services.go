@@ -15,7 +15,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/flowcontrol"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -64,6 +63,9 @@ type Writer struct {
 	// queuedConflicts is the result of "conflicts" at the last call of enqueueConflicts.
 	conflicts       func() map[netip.Addr]lb.Conflict
 	queuedConflicts map[netip.Addr]lb.Conflict
+	// inherited holds the keys of the Services that Herald does not handle, and that had its
+	// conditions when this replica began to lead.
+	inherited sync.Map
 	// queues holds the work queues. They are processed only while this replica leads.
 	queues atomic.Pointer[serviceQueues]
 }
@@ -136,13 +138,18 @@ func (s *Writer) ServiceChanged(before, after client.Object) {
 // names. The caller must queue that Service afterwards.
 func (s *Writer) expect(svc *corev1.Service) {
 	isHandled := kube.Handled(svc, s.class)
-	external := kube.ExternalIPs(svc)
+	isUndecided := isNew(svc) || len(kube.Unassigned(svc)) > 0
 	switch {
-	case isHandled && (isNew(svc) || len(external) > 0):
+	case isHandled && (isUndecided || len(svc.Spec.ExternalIPs) > 0):
 		s.allocator.Expect(kube.Service(svc))
-	case len(external) > 0:
-		s.allocator.Change(func(a *ipam.Allocator) { a.Avoid(kube.Key(svc), external) })
+	case !isHandled && hasAddresses(svc):
+		s.allocator.Change(func(a *ipam.Allocator) { a.Avoid(kube.Unhandled(svc)) })
 	}
+}
+
+// hasAddresses reports whether a Service gets traffic for other addresses than its cluster IPs.
+func hasAddresses(svc *corev1.Service) bool {
+	return len(svc.Status.LoadBalancer.Ingress) > 0 || len(svc.Spec.ExternalIPs) > 0
 }
 
 // Enqueue queues one Service or all Services. It does not block. Before the first snapshot, it does nothing, because the first snapshot queues
@@ -180,6 +187,7 @@ func (s *Writer) Start(ctx context.Context) error {
 	s.loaded.Store(nil)
 	s.allocator.Reset()
 	s.reports.reset()
+	s.inherited.Clear()
 	s.queued = nodeView{}
 	return nil
 }
@@ -203,7 +211,7 @@ func (s *Writer) reconcile(ctx context.Context, key lb.ServiceKey) (time.Duratio
 	case wait > 0 || err != nil:
 		return wait, err
 	case svc == nil:
-		s.remove(key)
+		s.remove(lb.Service{Key: key})
 		return 0, nil
 	case !kube.Handled(svc, s.class):
 		return s.abandon(ctx, svc)
@@ -307,38 +315,6 @@ func (s *Writer) write(ctx context.Context, svc, want *corev1.Service) (_ *corev
 	return stored, again, err
 }
 
-// remove frees the addresses of a Service that is gone, or no longer handled.
-func (s *Writer) remove(key lb.ServiceKey, externalIPs ...netip.Addr) {
-	held := s.allocator.Remove(key, externalIPs...)
-	if len(held) > 0 {
-		level.Info(s.logger).Log("msg", "addresses released", "service", key, "addresses", lb.JoinAddresses(held))
-	}
-	s.written.Forget(types.NamespacedName(key))
-	s.writer.Forget(&corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}})
-	s.reports.remove(key)
-	s.endpoints.forget(key)
-}
-
-// abandon removes Herald's addresses and conditions from a Service that Herald no longer handles. If the type is still LoadBalancer, another
-// load balancer may own the status. In that case, abandon leaves the addresses in the status. It then removes the conditions only if Herald
-// had assigned an address.
-func (s *Writer) abandon(ctx context.Context, svc *corev1.Service) (again time.Duration, err error) {
-	want := kube.CopyStatus(svc)
-	if svc.Spec.Type != corev1.ServiceTypeLoadBalancer {
-		kube.SetAddresses(want, nil, "")
-		kube.Forget(want)
-	}
-	if svc.Spec.Type != corev1.ServiceTypeLoadBalancer || len(s.allocator.Addresses(kube.Key(svc))) > 0 || kube.Service(svc).OnNodes {
-		kube.RemoveConditions(want)
-	}
-	stored, again, err := s.writer.Write(ctx, svc, want)
-	if stored == nil {
-		return again, err
-	}
-	s.remove(kube.Key(svc), kube.ExternalIPs(svc)...)
-	return 0, nil
-}
-
 // load assigns addresses to all Services again if the pools have changed. If the pools or the planner have changed, it queues an update of the
 // conditions of all Services.
 func (s *Writer) load(ctx context.Context) (wait time.Duration, err error) {
@@ -386,11 +362,7 @@ func (s *Writer) list(ctx context.Context, namespaces map[string]bool) (out []lb
 		for i := range page.Items {
 			svc := &page.Items[i]
 			if !kube.Handled(svc, s.class) {
-				wasHandled := !isNew(svc) // its type may have changed while there was no leader
-				if wasHandled || len(kube.ExternalIPs(svc)) > 0 {
-					s.expect(svc)
-					s.Enqueue(kube.Key(svc))
-				}
+				s.noteUnhandled(svc, first)
 				continue
 			}
 			read := kube.Service(svc)

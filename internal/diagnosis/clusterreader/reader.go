@@ -181,16 +181,15 @@ func (r *Reader) readObjects(ctx context.Context) error {
 	c.Objects.Surroundings = surroundings
 	class, known := c.LoadBalancerClass()
 	r.LoadBalancers = slices.DeleteFunc(services.Items, func(svc corev1.Service) bool { return svc.Spec.Type != corev1.ServiceTypeLoadBalancer })
-	c.Unserved = map[lb.ServiceKey]string{}
 	for i := range r.LoadBalancers {
 		svc := &r.LoadBalancers[i]
 		why := WhyIgnored(svc, class, known)
-		switch {
-		case why == "":
+		if why == "" {
 			c.Services = append(c.Services, Service(svc))
-		case len(svc.Status.LoadBalancer.Ingress) == 0:
-			c.Unserved[kube.Key(svc)] = why
+			continue
 		}
+		unhandled := diagnosis.Unhandled{Service: kube.Unhandled(svc), Class: ClassOf(svc), Why: why}
+		c.Unhandled = append(c.Unhandled, unhandled)
 	}
 	return nil
 }

@@ -85,6 +85,9 @@ func Predict(before, after diagnosis.Cluster) Prediction {
 	allocator.SetReuseDelay(before.DurationFlag(diagnosis.Controller, "address-reuse-delay", ipam.DefaultReuseDelay))
 	allocator.RestoreReservations(config.Reservations(before.Objects.Pools))
 	allocator.RestoreQuarantine(config.Quarantine(before.Objects.Pools))
+	for _, s := range before.Unhandled {
+		allocator.Avoid(s.Service)
+	}
 	now := settle(allocator, before)
 	known := sets.New(shortfalls(allocator, now.Services)...)
 	known.Insert(fullPools(allocator, now)...)
