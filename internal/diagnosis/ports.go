@@ -21,11 +21,16 @@ type PortName struct {
 	Protocol corev1.Protocol
 }
 
-// portsOf returns the ports of a Service with their endpoints. It returns nil if these are unknown,
-// or if the Service is for another proxy, which may have other rules.
+// KnowsPorts reports whether the EndpointSlices show which ports and IP families of a Service are
+// served. A placeholder does not, and another proxy than kube-proxy may have other rules.
+func (c Cluster) KnowsPorts(key lb.ServiceKey, labels map[string]string) bool {
+	_, hasOtherProxy := labels[proxyNameLabel]
+	return !c.Lacks("EndpointSlice") && !hasOtherProxy && !lb.HasPlaceholder(c.Endpoints[key])
+}
+
+// portsOf returns the ports of a Service with their endpoints, or nil if these are unknown.
 func (c Cluster) portsOf(s Service) (out []outlook.Port) {
-	_, hasOtherProxy := s.Labels[proxyNameLabel]
-	if c.PortEndpoints == nil || c.Lacks("EndpointSlice") || hasOtherProxy {
+	if c.PortEndpoints == nil || !c.KnowsPorts(s.Key, s.Labels) {
 		return nil
 	}
 	for _, p := range s.SpecPorts {

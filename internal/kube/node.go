@@ -94,10 +94,17 @@ func Leaves(n *corev1.Node) bool {
 	})
 }
 
+// ciliumPlaceholder is the only endpoint of Cilium's Gateways and Ingresses, whatever their ports
+// and IP families. Its agent ignores it, and passes the connections to Envoy on the same node.
+var ciliumPlaceholder = netip.MustParseAddr("192.192.192.192")
+
 // Endpoints converts the EndpointSlices of a Service. An endpoint can serve if it is ready (the default), or if it is
 // terminating and still serving (KEP-1672). Kubernetes does not forward traffic to host names (address type FQDN).
+//
+// A placeholder counts for both IP families. Its copy for IPv6 comes last, so that all other
+// endpoints keep their index.
 func Endpoints(all []discoveryv1.EndpointSlice) []lb.Endpoint {
-	var out []lb.Endpoint
+	var out, copies []lb.Endpoint
 	for _, s := range all {
 		if s.AddressType == discoveryv1.AddressTypeFQDN {
 			continue
@@ -114,10 +121,17 @@ func Endpoints(all []discoveryv1.EndpointSlice) []lb.Endpoint {
 			if e.NodeName != nil {
 				ep.Node = Intern(lb.NodeName(*e.NodeName))
 			}
+			if ep.Target.Address == ciliumPlaceholder && ep.Node == "" {
+				ep.Placeholder = true
+				ep.Target = lb.Target{}
+				forIPv6 := ep
+				forIPv6.IPv6 = true
+				copies = append(copies, forIPv6)
+			}
 			out = append(out, ep)
 		}
 	}
-	return out
+	return append(out, copies...)
 }
 
 // checksumOf returns a checksum that does not depend on the order of the ports.

@@ -1,6 +1,7 @@
 package kube_test
 
 import (
+	"net/netip"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -80,6 +81,26 @@ func TestWhichEndpointsCanServe(t *testing.T) {
 				t.Errorf("endpoints (-want +got):\n%s", diff)
 			}
 		})
+	}
+}
+
+func TestOnlyAPlaceholderCountsForBothFamilies(t *testing.T) {
+	got := kube.Endpoints([]discoveryv1.EndpointSlice{{
+		AddressType: discoveryv1.AddressTypeIPv4,
+		Endpoints: []discoveryv1.Endpoint{
+			{Addresses: []string{"192.192.192.192"}},
+			{Addresses: []string{"192.0.2.7"}},                           // a machine outside the cluster
+			{Addresses: []string{"192.192.192.192"}, NodeName: new("a")}, // a pod
+		},
+	}})
+	want := []lb.Endpoint{
+		{Serving: true, Placeholder: true},
+		{Serving: true, Target: lb.Target{Address: netip.MustParseAddr("192.0.2.7")}},
+		{Serving: true, Target: lb.Target{Address: netip.MustParseAddr("192.192.192.192")}, Node: "a"},
+		{Serving: true, Placeholder: true, IPv6: true},
+	}
+	if diff := cmp.Diff(want, got, cmpopts.EquateComparable(lb.Target{})); diff != "" {
+		t.Errorf("endpoints (-want +got):\n%s", diff)
 	}
 }
 

@@ -175,6 +175,14 @@ type Endpoint struct {
 	Serving bool
 	// Terminating is true if the endpoint is shutting down. If it still serves, it gets new connections only while no other endpoint is ready.
 	Terminating bool
+	// Placeholder is true if the endpoint only says that a proxy on the nodes serves the Service
+	// itself. It has no Node and no Target.
+	Placeholder bool
+}
+
+// HasPlaceholder reports whether the endpoints prove nothing about the ports of their Service.
+func HasPlaceholder(endpoints []Endpoint) bool {
+	return slices.ContainsFunc(endpoints, func(e Endpoint) bool { return e.Placeholder })
 }
 
 // Target is where a proxy sends the connections for an endpoint.

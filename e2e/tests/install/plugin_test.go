@@ -3,8 +3,11 @@
 package install
 
 import (
+	"context"
+	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -33,4 +36,21 @@ func TestReportHasLogsAndMetrics(t *testing.T) {
 			}
 		}
 	}
+}
+
+// awaitPlugin waits until a command of the plugin has an exit status, and prints all the texts.
+func awaitPlugin(ctx context.Context, t *testing.T, args string, status int, texts ...string) {
+	t.Helper()
+	line := append([]string{herald.Plugin(root)}, strings.Fields(args)...)
+	must.Succeed(t, herald.Await(ctx, "the answer of "+args, func(ctx context.Context) error {
+		command := must.Get(cluster.Command(ctx, lab.Client, line...))(t)
+		output, _ := command.CombinedOutput() // the exit status is checked below
+		got := command.ProcessState.ExitCode()
+		isMissing := func(text string) bool { return !strings.Contains(string(output), text) }
+		if got != status || slices.ContainsFunc(texts, isMissing) {
+			return fmt.Errorf("got exit status %d, want %d and %q:\n%s", got, status, texts, output)
+		}
+		t.Logf("%s:\n%s", args, output)
+		return nil
+	}))
 }

@@ -17,7 +17,7 @@ type endpoints struct {
 	onNode   map[lb.NodeName]int
 }
 
-// assumedEndpoints stands in for the number that the user may not read.
+// assumedEndpoints stands in for a number that is unknown.
 const assumedEndpoints = 3
 
 type endpoint struct {
@@ -55,7 +55,8 @@ func (in Input) serving(port corev1.ServicePort) []endpoint {
 }
 
 func (in Input) endpointsOf(port corev1.ServicePort, family string) endpoints {
-	if in.Cluster.Lacks("EndpointSlice") {
+	key := lb.ServiceKey{Namespace: in.Service.Namespace, Name: in.Service.Name}
+	if !in.Cluster.KnowsPorts(key, in.Service.Labels) {
 		return endpoints{count: assumedEndpoints}
 	}
 	out := endpoints{areKnown: true, onNode: map[lb.NodeName]int{}}

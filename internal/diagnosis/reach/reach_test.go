@@ -105,6 +105,14 @@ func TestVerdicts(t *testing.T) {
 			w.Service.Spec.Ports[0].Protocol = corev1.ProtocolUDP
 		}
 	}
+	otherProxy := func(w *world) {
+		w.Service.Labels = map[string]string{"service.kubernetes.io/service-proxy-name": "other"}
+	}
+	placeholder := func(w *world) {
+		w.Service.Spec.Ports[0].Name = "port-80"
+		w.Slices[0].Endpoints = []discoveryv1.Endpoint{{Addresses: []string{"192.192.192.192"}}}
+		w.Cluster.Endpoints = map[lb.ServiceKey][]lb.Endpoint{{}: {{Serving: true, Placeholder: true}}}
+	}
 	dualStack := func(w *world) {
 		status := &w.Service.Status.LoadBalancer
 		status.Ingress = append(status.Ingress, corev1.LoadBalancerIngress{IP: "2001:db8::1"})
@@ -121,6 +129,9 @@ func TestVerdicts(t *testing.T) {
 		text             string
 	}{
 		{"healthy", 3, "", "", nil, Passed, "", "answers this machine on 80/TCP"},
+		{"a Gateway of Cilium", 0, "", "", placeholder, Passed, "", "answers this machine on 80/TCP"},
+		{"no route to a Gateway of Cilium", 0, "address", "", placeholder, Failed, PartAddress, "route"},
+		{"another proxy needs no endpoints", 0, "", "", otherProxy, Passed, "", "answers this machine"},
 		{"no route", 3, "address", "", nil, Failed, PartAddress, "route"},
 		{"no ARP", 3, "address", "", onLink, Failed, PartAddress, "ARP"},
 		{"firewall of the owner", 3, "node0", "", nil, Failed, PartNode, "node0"},
