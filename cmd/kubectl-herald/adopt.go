@@ -9,7 +9,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode"
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
@@ -92,12 +91,7 @@ func (a *app) printProposal(p adoption.Proposal, part string) error {
 // printComments prints comments for YAML and for the shell. No text can end its comment.
 func printComments(out io.Writer, texts []string) {
 	for _, text := range texts {
-		fmt.Fprintln(out, "#", strings.Map(func(r rune) rune {
-			if unicode.IsPrint(r) {
-				return r
-			}
-			return ' '
-		}, text))
+		fmt.Fprintln(out, "#", diagnosis.Printable(text, len(text)))
 	}
 }
 

@@ -5,10 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"strings"
 	"sync"
 	"time"
-	"unicode"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -73,14 +71,7 @@ func (a *app) askMember(ctx context.Context, pod *corev1.Pod) (*apiaddress.Statu
 }
 
 // printable shortens a text from the network, and removes the characters that could control a terminal.
-func printable(text string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsPrint(r) {
-			return r
-		}
-		return ' '
-	}, fmt.Sprintf("%.300s", text))
-}
+func printable(text string) string { return diagnosis.Printable(text, 300) }
 
 // status reads the status of a member through the API server.
 func (r podReader) status(ctx context.Context, pod *corev1.Pod) ([]byte, error) {

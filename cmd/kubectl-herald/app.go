@@ -33,6 +33,8 @@ type app struct {
 	allNamespaces bool
 	output        string
 	now           func() time.Time
+	// notInstalled is set once a command has read a cluster without Herald.
+	notInstalled *diagnosis.Problem
 	// addresses returns the addresses of this machine.
 	addresses func() []netip.Prefix
 	// askNetwork finds out which addresses answer this machine.
@@ -96,8 +98,12 @@ func rootCommand(a *app) *cobra.Command {
 	root.SetIn(a.In)
 	root.SetOut(a.Out)
 	root.SetErr(a.ErrOut)
-	root.AddCommand(initCommand(a), statusCommand(a), testCommand(a), whyCommand(a), whoCommand(a), poolsCommand(a), bgpCommand(a), doctorCommand(a), reportCommand(a),
-		planCommand(a), adoptCommand(a), drainCommand(a), failoversCommand(a), uiCommand(a), apiServerManifestCommand(a), versionCommand(a))
+	root.AddCommand(initCommand(a), statusCommand(a), testCommand(a), whyCommand(a), doctorCommand(a), reportCommand(a),
+		planCommand(a), adoptCommand(a), drainCommand(a), uiCommand(a), apiServerManifestCommand(a), versionCommand(a))
+	for _, command := range []*cobra.Command{whoCommand(a), poolsCommand(a), bgpCommand(a), failoversCommand(a)} {
+		command.PersistentPostRunE = a.failWithoutHerald
+		root.AddCommand(command)
+	}
 	return root
 }
 

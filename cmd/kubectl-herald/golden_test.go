@@ -196,7 +196,8 @@ func newWorld(t testing.TB, healthy, changes string) client.WithWatch {
 		return []string{o.(*corev1.Event).InvolvedObject.Name}
 	}).WithIndex(&corev1.Event{}, "involvedObject.kind", func(o client.Object) []string {
 		return []string{o.(*corev1.Event).InvolvedObject.Kind}
-	}).WithIndex(&corev1.Event{}, "reason", func(o client.Object) []string { return []string{o.(*corev1.Event).Reason} })
+	}).WithIndex(&corev1.Event{}, "reason", func(o client.Object) []string { return []string{o.(*corev1.Event).Reason} }).
+		WithIndex(&corev1.Event{}, "type", func(o client.Object) []string { return []string{o.(*corev1.Event).Type} })
 	for _, key := range slices.Sorted(maps.Keys(objects)) {
 		decoded, _, err := decoder.Decode(objects[key], nil, nil)
 		if err != nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/spf13/cobra"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/internal/diagnosis"
@@ -41,6 +42,7 @@ func readerFor(c client.WithWatch, herald, user string, all []diagnosis.Installa
 
 // noteInstallations tells the user if the answer may be about the wrong namespace. It leaves the standard output to the answer.
 func (a *app) noteInstallations(c diagnosis.Cluster) {
+	a.notInstalled = c.NotInstalled()
 	var names []string
 	for _, i := range c.Installations {
 		names = append(names, i.Namespace)
@@ -51,6 +53,15 @@ func (a *app) noteInstallations(c diagnosis.Cluster) {
 	case len(names) > 0 && !slices.Contains(names, c.Namespace) && c.PodOf("speaker") == nil:
 		fmt.Fprintf(a.ErrOut, "Note: Herald is in namespace %s, but --herald-namespace is %s.\n", lb.JoinNames(names), c.Namespace)
 	}
+}
+
+// failWithoutHerald keeps an empty list from looking like good news.
+func (a *app) failWithoutHerald(*cobra.Command, []string) error {
+	if a.notInstalled == nil {
+		return nil
+	}
+	fmt.Fprintln(a.ErrOut, "\nHerald is not installed:", a.notInstalled.Message)
+	return errProblem
 }
 
 // readForClass returns a Reader for the installation that handles a loadBalancerClass. It returns r if the user has chosen the installation,

@@ -33,6 +33,10 @@ type Cluster struct {
 	// NodeIPs maps each InternalIP to its node.
 	NodeIPs map[netip.Addr]lb.NodeName
 	Pods    []corev1.Pod
+	// Workloads is nil if the user may not list them.
+	Workloads *Workloads
+	// Warnings are the events of that type in Herald's namespace, if the user may list them.
+	Warnings []corev1.Event
 	// States are the reports in the ConfigurationStates of the speakers.
 	States map[lb.NodeName]report.Node
 	// MissingGuards are the messages of the controller about policies and permissions that it lacks.

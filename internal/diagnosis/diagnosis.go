@@ -15,6 +15,7 @@
 //   - Which node announces an address? addresses.go.
 //   - What has failed over? moves.go, losses.go, podremovals.go and filterings.go. They read the facts of events, never their wording.
 //   - In which namespace is Herald, and which pods are its own? installations.go.
+//   - Why is one of these pods missing, or not Ready? workloads.go and pods.go quote what Kubernetes has recorded.
 //
 // Three packages build on a Diagnosis: doctor checks the installation, prediction says what a change
 // would do, and proposal finds pools that fit. topics.go has the problems and notes that they share.

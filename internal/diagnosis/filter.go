@@ -57,7 +57,7 @@ func (c Cluster) filterProblems() []Problem {
 	}
 	first := pods[0]
 	message := fmt.Sprintf("the container filter of pod %s on %s does not run, but the speaker works", first.Name, first.Spec.NodeName)
-	if why := whyStopped(containerStatus(first, filterContainer)); why != "" {
+	if why := c.whyStopped(first, containerStatus(first, filterContainer)); why != "" {
 		message += ": " + why
 	}
 	return []Problem{{

@@ -84,6 +84,30 @@ func ChooseNamespace(all []Installation, user string) string {
 	return DefaultNamespace
 }
 
+// hasHerald reports whether the namespace has a pod, a Deployment or a DaemonSet of Herald.
+func (c Cluster) hasHerald() bool {
+	exists := func(component string) bool { return len(c.PodsOf(component))+len(c.workloadsOf(component)) > 0 }
+	return exists(Controller) || exists(Speaker)
+}
+
+// NotInstalled returns a Problem if the cluster has no Herald, or nil. CRDs may stay after a removal.
+func (c Cluster) NotInstalled() *Problem {
+	hasPods := func(i Installation) bool { return i.Selector != "" }
+	if c.hasHerald() || slices.ContainsFunc(c.Installations, hasPods) {
+		return nil
+	}
+	p := &Problem{Message: "there is no Herald pod in namespace " + c.Namespace, Remedy: installHerald}
+	switch {
+	case slices.Contains(c.Unreadable, Unreadable{"IPAddressPool", MissingCRD}):
+		p.Message = "the CRD of IPAddressPools is missing, and " + p.Message
+	case c.Workloads == nil || c.Lacks("Pod"):
+		return nil
+	}
+	return p
+}
+
+const installHerald = "Install Herald, or pass its namespace with --herald-namespace."
+
 // adviseOnMissingHerald says what to do if the namespace has no pod of Herald.
 func (c Cluster) adviseOnMissingHerald(p *Problem) {
 	for _, other := range c.Installations {
@@ -93,6 +117,6 @@ func (c Cluster) adviseOnMissingHerald(p *Problem) {
 			return
 		}
 	}
-	p.Remedy = "Install Herald, or pass its namespace with --herald-namespace."
+	p.Remedy = installHerald
 	p.Command = "kubectl get deployments,daemonsets --all-namespaces | grep -e controller -e speaker"
 }

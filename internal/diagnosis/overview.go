@@ -51,12 +51,9 @@ func (d *Diagnosis) Overview() Overview {
 	o.Controllers, o.Speakers = d.Components()
 	var apiProblems []Problem
 	o.APIAddresses, apiProblems = d.APIAddresses()
-	if len(d.Pods) == 0 && slices.Contains(d.Unreadable, Unreadable{"IPAddressPool", MissingCRD}) {
+	if missing := d.NotInstalled(); missing != nil {
 		o.Verdict = "Herald is not installed."
-		o.Problems = append([]Problem{{
-			Message: fmt.Sprintf("the CRD of IPAddressPools is missing, and there is no Herald pod in namespace %s", d.Namespace),
-			Remedy:  "Install Herald, or pass its namespace with --herald-namespace.",
-		}}, apiProblems...)
+		o.Problems = append([]Problem{*missing}, apiProblems...)
 		return o
 	}
 	o.Nodes = d.nodeSummaries()

@@ -182,24 +182,24 @@ func podProblems(c Cluster) []Problem {
 	}
 	var out []Problem
 	for _, component := range []string{Controller, Speaker} {
-		pods := c.PodsOf(component)
-		failed := slices.DeleteFunc(slices.Clone(pods), c.isReady)
-		switch {
-		case component == Speaker && c.DoesWithoutSpeakers():
-		case len(pods) == 0:
-			out = append(out, missingPods(c, component))
-		case len(failed) > 0:
-			first := failed[0]
-			name := first.Name
-			if first.Spec.NodeName != "" {
-				name += " on " + first.Spec.NodeName
-			}
-			out = append(out, Problem{
-				Message: FirstOf(fmt.Sprintf("%s pod %s is not Ready: %s", component, name, c.whyNotReady(first)), len(failed)),
-				Remedy:  "Read the events and the log of the pod.",
-				Command: fmt.Sprintf("kubectl -n %s describe pod %s", c.Namespace, first.Name),
-			})
+		if component == Speaker && c.DoesWithoutSpeakers() {
+			continue
 		}
+		out = append(out, c.missingPods(component)...)
+		failed := slices.DeleteFunc(c.PodsOf(component), c.isReady)
+		if len(failed) == 0 {
+			continue
+		}
+		first := failed[0]
+		name := first.Name
+		if first.Spec.NodeName != "" {
+			name += " on " + first.Spec.NodeName
+		}
+		out = append(out, Problem{
+			Message: FirstOf(fmt.Sprintf("%s pod %s is not Ready: %s", component, name, c.whyNotReady(first)), len(failed)),
+			Remedy:  "Remove the cause. The events and the log of the pod have the details.",
+			Command: fmt.Sprintf("kubectl -n %s describe pod %s", c.Namespace, first.Name),
+		})
 	}
 	return append(out, c.filterProblems()...)
 }
@@ -221,48 +221,55 @@ func (c Cluster) onlyAssigns() bool {
 	return !slices.ContainsFunc(o.Pools, needsSpeaker)
 }
 
-// missingPods returns the Problem for a component that has no Pod.
-func missingPods(c Cluster, component string) Problem {
-	p := Problem{Message: fmt.Sprintf("there is no %s pod in namespace %s", component, c.Namespace)}
-	switch {
-	case len(c.PodsOf(Controller))+len(c.PodsOf(Speaker)) == 0:
-		c.adviseOnMissingHerald(&p)
-	case component == Controller:
-		p.Remedy = "Check that the Deployment of the controller exists, and has at least one replica."
-		p.Command = GetCommand(c.Namespace, "deployments")
-	default:
-		p.Remedy = "Check that the DaemonSet of the speakers exists, that its nodeSelector selects nodes, and that it tolerates their taints."
-		p.Command = GetCommand(c.Namespace, "daemonsets")
-	}
-	return p
-}
-
 // whyNotReady says why [Cluster.isReady] is false, so it ignores the filter.
 func (c Cluster) whyNotReady(pod *corev1.Pod) string {
 	if c.isOnNotReadyNode(pod) {
 		return "the node is NotReady"
 	}
+	if pod.Status.Message != "" { // the kubelet has refused or evicted it
+		return quote(pod.Status.Reason, pod.Status.Message)
+	}
+	for _, condition := range pod.Status.Conditions {
+		if condition.Type == corev1.PodScheduled && condition.Status == corev1.ConditionFalse {
+			return quote(condition.Reason, condition.Message)
+		}
+	}
 	for _, s := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
-		why := whyStopped(s)
+		why := c.whyStopped(pod, s)
 		if why != "" && s.Name != filterContainer {
 			return why
 		}
 	}
 	if pod.Status.Phase == corev1.PodRunning {
-		return "its readiness probe fails"
+		return cmp.Or(c.lastWarning(pod.UID, "Unhealthy"), "its readiness probe fails")
 	}
 	return cmp.Or(string(pod.Status.Phase), "it has no status")
 }
 
-// whyStopped returns "" for a container that runs.
-func whyStopped(s corev1.ContainerStatus) string {
+// whyStopped returns "" for a container that runs, or has done its job.
+func (c Cluster) whyStopped(pod *corev1.Pod, s corev1.ContainerStatus) string {
+	waiting := s.State.Waiting
 	switch {
-	case s.State.Waiting != nil:
-		return strings.TrimSuffix(s.State.Waiting.Reason+": "+s.State.Waiting.Message, ": ")
+	case s.Ready:
+		return ""
 	case s.State.Terminated != nil:
-		return s.State.Terminated.Reason
+		return describeExit("Terminated", s.State.Terminated)
+	case waiting == nil:
+		return ""
+	case waiting.Reason == "CrashLoopBackOff" && s.LastTerminationState.Terminated != nil:
+		return describeExit(waiting.Reason, s.LastTerminationState.Terminated)
+	case waiting.Message == "": // only events say why the kubelet cannot create a container
+		event := c.lastWarning(pod.UID, "FailedMount", "FailedCreatePodSandBox", "NetworkNotReady")
+		return cmp.Or(event, quote(waiting.Reason, ""))
 	}
-	return ""
+	return quote(waiting.Reason, waiting.Message)
+}
+
+// describeExit quotes the last line of the message, which is the end of the container's log.
+func describeExit(state string, exit *corev1.ContainerStateTerminated) string {
+	log := strings.TrimSpace(exit.Message)
+	lastLine := log[strings.LastIndex(log, "\n")+1:]
+	return quote(state, fmt.Sprintf("exit code %d (%s): %s", exit.ExitCode, exit.Reason, lastLine))
 }
 
 // RunsMetalLB reports whether the speaker pods run MetalLB.

@@ -23,7 +23,7 @@ type taintedNode struct {
 }
 
 // taintedNodes takes the tolerations of the DaemonSet from its newest pod, which more users may read.
-func (c Cluster) taintedNodes() (out []taintedNode) {
+func (c Cluster) taintedNodes() []taintedNode {
 	pods := c.PodsOf(Speaker)
 	if len(pods) == 0 {
 		return nil
@@ -31,9 +31,14 @@ func (c Cluster) taintedNodes() (out []taintedNode) {
 	newest := slices.MaxFunc(pods, func(a, b *corev1.Pod) int {
 		return a.CreationTimestamp.Compare(b.CreationTimestamp.Time)
 	})
+	return c.nodesTaintedFor(newest.Spec.Tolerations)
+}
+
+func (c Cluster) nodesTaintedFor(tolerations []corev1.Toleration) (out []taintedNode) {
+	pods := c.PodsOf(Speaker)
 	for _, node := range slices.Sorted(maps.Keys(c.Taints)) {
 		for _, taint := range c.Taints[node] {
-			if keepsAway(taint, newest.Spec.Tolerations) {
+			if keepsAway(taint, tolerations) {
 				isHere := func(p *corev1.Pod) bool { return p.Spec.NodeName == string(node) }
 				out = append(out, taintedNode{node, taint.ToString(), slices.ContainsFunc(pods, isHere)})
 				break

@@ -88,7 +88,7 @@ func (d *Diagnosis) oldConditionNotes() []Problem {
 	}}
 }
 
-const checkController = "Check the Deployment and the pods of the controller."
+const checkController = `Repair the controller first: "kubectl herald status" says why it does not run.`
 
 // recordedFault returns the fault that the condition Announced shows, or nil. The controller sees
 // more than one moment, so its verdict comes first while it keeps that current.

@@ -69,6 +69,10 @@ func Ignored(key lb.ServiceKey, why string) Explanation {
 
 // Why explains the state of a Service.
 func (d *Diagnosis) Why(s Service) Explanation {
+	if p := d.NotInstalled(); p != nil {
+		p.Message = "Herald is not installed: " + p.Message
+		return Explanation{Service: s.Key.String(), Verdict: p.Message, Problem: p}
+	}
 	e := Explanation{Service: s.Key.String(), Addresses: d.AddressesOf(s), Events: newestEvents(d.Events, s.UID), Unreadable: d.Unreadable}
 	e.Warnings = s.Request.Warnings
 	e.Quarantined = d.quarantineFor(s)

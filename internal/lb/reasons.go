@@ -114,7 +114,7 @@ var announcementReasons = ReasonGroup{
 		{NodeNetworkUnavailable, "The condition NetworkUnavailable of the node is True.", "Check the network plugin of the cluster on that node."},
 		{NodeNotReady, "The node is not Ready, so its last report may be out of date.", "Check the node and its speaker Pod."},
 		{NodeDead, "A node does not answer the other nodes, and has Pods that the Service still uses, or is the only node that can announce it.", "Start that node again; to survive this, run Pods on at least two nodes."},
-		{NoSpeaker, "No selected node runs a live speaker, or, as the reason of a takeover, the speaker of the previous owner has stalled or lost its VPN.", "Check that the speaker Pods run and are Ready on the selected nodes."},
+		{NoSpeaker, "No selected node runs a live speaker, or, as the reason of a takeover, the speaker of the previous owner has stalled or lost its VPN.", `Start a speaker on a selected node; "kubectl herald status" says why a Pod is missing or not Ready.`},
 		{AnnounceFailed, "The node that should announce the Service has no usable network interface for it.", "Check that the interface is up, and that spec.interfaces of the L2Advertisement names it."},
 		{NoMatchingPeer, "No selected BGPPeer on this node carries routes of the address's IP family.", "Create the BGPPeer, or correct peers and nodeSelectors; for the other IP family, set dualStackAddressFamily on the BGPPeer."},
 		{SessionsDown, "Nodes advertise the Service over BGP, but none of their sessions is established.", "Look for the cause in the status of the BGPPeer."},

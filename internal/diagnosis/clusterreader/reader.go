@@ -4,6 +4,7 @@ package clusterreader
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"reflect"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+	appsv1 "k8s.io/api/apps/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
@@ -133,6 +135,20 @@ func (r *Reader) failureEvents(ctx context.Context) []corev1.Event {
 	return events.Items
 }
 
+// addPodRecords ignores errors, because these objects only say why pods do not run.
+func (r *Reader) addPodRecords(ctx context.Context) {
+	var deployments appsv1.DeploymentList
+	var daemonSets appsv1.DaemonSetList
+	var events corev1.EventList
+	here := client.InNamespace(r.Cluster.Namespace)
+	_ = r.list(ctx, &events, here, client.MatchingFields{"type": corev1.EventTypeWarning})
+	r.Cluster.Warnings = events.Items
+	err := errors.Join(r.list(ctx, &deployments, here), r.list(ctx, &daemonSets, here))
+	if err == nil {
+		r.Cluster.Workloads = &diagnosis.Workloads{Deployments: deployments.Items, DaemonSets: daemonSets.Items}
+	}
+}
+
 func (r *Reader) readObjects(ctx context.Context) error {
 	var (
 		c        = &r.Cluster
@@ -152,6 +168,7 @@ func (r *Reader) readObjects(ctx context.Context) error {
 	var surroundings config.Surroundings
 	reads.Go(func() error {
 		kube.AddControlPlane(ctx, &surroundings, r.WithWatch)
+		r.addPodRecords(ctx)
 		return nil
 	})
 	if err := reads.Wait(); err != nil {
