@@ -1,10 +1,12 @@
 package repocheck
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -70,29 +72,66 @@ func TestDocumentationSaysWhetherThereIsARelease(t *testing.T) {
 	}
 }
 
-func TestFiguresOfTheREADMEAreTheMediansOfThePageNumbers(t *testing.T) {
-	measured := func(file string) string { return strings.ReplaceAll(readText(t, file), " – |", "") }
-	readme := measured("README.md")
-	spread := regexp.MustCompile(`[\d.,]+ / ([\d.,]+) / [\d.,]+`)
-	medians := spread.ReplaceAllString(measured("website/content/docs/numbers.md"), "$1")
+// medians returns the page Numbers without the ranges.
+func medians(t *testing.T) string {
+	t.Helper()
+	ranges := regexp.MustCompile(` \([\d.,]+–[\d.,]+\)`)
+	return ranges.ReplaceAllString(readText(t, "website/content/docs/numbers.md"), "")
+}
 
-	rows := regexp.MustCompile(`(?m)^\| .*`).FindAllString(readme, -1)
+func TestTheTableOfTheREADMEHasTheMediansOfThePageNumbers(t *testing.T) {
+	page := medians(t)
+	rows := regexp.MustCompile(`(?m)^\| .*`).FindAllString(readText(t, "README.md"), -1)
 	if len(rows) == 0 {
 		t.Error("README.md has no table")
 	}
 	for _, row := range rows {
-		if !strings.Contains(medians, row) {
+		if !strings.Contains(page, row) {
 			t.Errorf("README.md has a row that differs from the page Numbers: %s", row)
 		}
 	}
+}
 
-	homelab := regexp.MustCompile(`\| any \| (.*?) \| .homelab`).FindStringSubmatch(medians)
-	if homelab == nil {
-		t.Fatal("the page Numbers has no time for the homelab")
+func TestTheSentencesOfTheREADMEHaveTheMediansOfThePageNumbers(t *testing.T) {
+	page := medians(t)
+	readme := strings.Join(strings.Fields(readText(t, "README.md")), " ")
+	for _, figure := range []struct {
+		// row is the first cell of a row of the page.
+		row string
+		// words are in the README. $1 stands for the row's first figure, and so on.
+		words string
+	}{
+		{"layer 2", "no answer for $1 over layer 2"},
+		{"BGP with BFD at 3 × 100 ms", "for $1 over BGP with BFD"},
+		{"a node", "$2 of $1 new connections failed within 10 s, and $3 took a second or more"},
+		{"busy, through the dead node: the last reset comes after", "busy ones have it within $1"},
+		{"busy, to the dead pod: the last reset comes after", "to its pods get a reset after $1"},
+		{"only receiving, from the dead pod: the last reset comes after", "a reset after $1, whether"},
+		{"CPU of a speaker's pod", "An idle speaker uses $1 of a core"},
+	} {
+		_, rest, found := strings.Cut(page, "\n| "+figure.row+" | ")
+		if !found {
+			t.Errorf("the page Numbers has no row %q", figure.row)
+			continue
+		}
+		cells, _, _ := strings.Cut(rest, " |\n")
+		want := figure.words
+		for i, cell := range strings.Split(cells, " | ") {
+			want = strings.ReplaceAll(want, "$"+strconv.Itoa(i+1), inSeconds(cell))
+		}
+		if !strings.Contains(readme, want) {
+			t.Errorf("README.md does not say %q", want)
+		}
 	}
-	if want := "connections fail for " + homelab[1]; !strings.Contains(readme, want) {
-		t.Errorf("README.md does not say of the homelab: %s", want)
+}
+
+// inSeconds rounds milliseconds to tenths of a second. It returns other cells unchanged.
+func inSeconds(cell string) string {
+	var milliseconds float64
+	if _, err := fmt.Sscanf(cell, "%f ms", &milliseconds); err != nil {
+		return cell
 	}
+	return fmt.Sprintf("%.1f s", milliseconds/1000)
 }
 
 func TestDocumentsNameOnlyTargetsOfTheMakefile(t *testing.T) {

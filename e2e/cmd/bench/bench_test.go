@@ -53,8 +53,26 @@ func TestNewResultsReplaceOnlyTheirExperiments(t *testing.T) {
 	for _, f := range stored.replace(newer) {
 		got = append(got, strings.Join([]string{f.Name, f.This.format(f.Unit), f.Released.format(f.Unit), f.ratio()}, "; "))
 	}
-	if want := []string{"CPU; 0.12 / 0.5 / 1 %; 2 %; 0.25 ×", "outage; 0.9 / 1.5 / 2 s; –; –"}; !slices.Equal(got, want) {
+	if want := []string{"CPU; 0.5 % (0.12–1); 2 %; 0.25 ×", "outage; 1.5 s (0.9–2); –; –"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestCommasSeparateThousands(t *testing.T) {
+	s := spread{0.0035, 999.6, 1234567}
+	if got, want := s.format(""), "1,000 (0.0035–1,234,567)"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestACaveatLastsUntilTheNextRun(t *testing.T) {
+	stored := results{{Experiment: "homelab", Caveat: "without the filter"}}
+	if got, want := stored.origin("homelab"), "`homelab`, without the filter"; got != want {
+		t.Errorf("before the run: got %q, want %q", got, want)
+	}
+	measured := stored.replace(results{{Experiment: "homelab"}})
+	if got, want := measured.origin("homelab"), "`homelab`"; got != want {
+		t.Errorf("after the run: got %q, want %q", got, want)
 	}
 }
 

@@ -88,7 +88,7 @@ func run(ctx context.Context, o options) (err error) {
 		}
 		all = append(all, figures...)
 	}
-	fmt.Printf("\nMinimum / median / maximum, after %s:\n", time.Since(began).Round(time.Second))
+	fmt.Printf("\nMedian (minimum–maximum), after %s:\n", time.Since(began).Round(time.Second))
 	err = errors.Join(err, all.print(os.Stdout))
 	fmt.Print(listSimulated(chosen))
 	if changesMethod() {

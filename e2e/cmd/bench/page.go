@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"text/template"
 )
@@ -99,11 +98,13 @@ func (r results) cell(experiment, name string) (string, error) {
 	return f.This.format(f.Unit), err
 }
 
-// origin names an experiment, and the commit for which it was measured.
+// origin names an experiment, with the caveat of its figures.
 func (r results) origin(experiment string) string {
-	i := slices.IndexFunc(r, func(f figure) bool { return f.Experiment == experiment })
-	if i < 0 {
-		return "`" + experiment + "`"
+	name := "`" + experiment + "`"
+	for _, f := range r {
+		if f.Experiment == experiment && f.Caveat != "" {
+			return name + ", " + f.Caveat
+		}
 	}
-	return "`" + experiment + "`, " + r[i].Commit
+	return name
 }

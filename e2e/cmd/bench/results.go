@@ -30,6 +30,9 @@ type figure struct {
 	This       *spread `json:"this,omitempty"`
 	// Commit is the commit for which This was measured.
 	Commit string `json:"commit"`
+	// Caveat says how that commit differs from today's Herald, if that matters for the figure. It is
+	// written into the results file by hand, and the next run of the experiment removes it.
+	Caveat string `json:"caveat,omitempty"`
 	// Released is only printed. A stored comparison would be out of date after the next release.
 	Released *spread `json:"-"`
 }
@@ -91,7 +94,7 @@ func (f figure) ratio() string {
 	return fmt.Sprintf("%.2f ×", f.This[1]/f.Released[1])
 }
 
-// format prints one number if all three look the same.
+// format prints the median, and in brackets the range, unless its ends look the same.
 func (s *spread) format(unit string) string {
 	if s == nil {
 		return "–"
@@ -100,19 +103,27 @@ func (s *spread) format(unit string) string {
 	if unit == "ms" && s[1] >= 1000 {
 		scale, unit = 1000, "s"
 	}
-	numbers := []string{round(s[0] / scale), round(s[1] / scale), round(s[2] / scale)}
-	if numbers[0] == numbers[2] {
-		numbers = numbers[:1]
+	low, median, high := round(s[0]/scale), round(s[1]/scale), round(s[2]/scale)
+	text := strings.TrimSpace(median + " " + unit)
+	if low == high {
+		return text
 	}
-	return strings.TrimSpace(strings.Join(numbers, " / ") + " " + unit)
+	return fmt.Sprintf("%s (%s–%s)", text, low, high)
 }
 
-// round keeps two significant digits, and all digits before the point.
+// round keeps two significant digits, and all digits before the point. Commas separate thousands.
 func round(n float64) string {
 	decimals := 0.0
 	if n > 0 {
 		decimals = max(0, 1-math.Floor(math.Log10(n)))
 	}
 	factor := math.Pow(10, decimals)
-	return strconv.FormatFloat(math.Round(n*factor)/factor, 'f', -1, 64)
+	text := strconv.FormatFloat(math.Round(n*factor)/factor, 'f', -1, 64)
+	if n < 100 { // larger numbers have no decimals
+		return text
+	}
+	for i := len(text) - 3; i > 0; i -= 3 {
+		text = text[:i] + "," + text[i:]
+	}
+	return text
 }
