@@ -134,15 +134,19 @@ func (w *wiring) addServicesAndSigns() {
 	board := signs.NewBoard(w.logger, func(s fitness.Signs) { w.engines.Driver.Post(ownership.Signs(s)) })
 	proxy := signs.NewProxy(board.SetProxy)
 	api := signs.NewAPI(w.direct, servicestore.Watches, board.SetAPI)
+	nodes := func(ctx context.Context) []podnetwork.Node {
+		return podnetwork.Cluster{Cache: w.mgr.GetClient(), Services: w.services}.Nodes(ctx)
+	}
+	routes := podnetwork.NewRouteCheck(o.node, nodes, board.SetRoutes)
 	w.services = servicestore.New(api, o.LoadBalancerClass, w.reporter.ServiceAdded, func(key lb.ServiceKey) {
 		w.changes.AddService(key)
 		proxy.ServiceChanged()
+		routes.ServiceChanged()
 	})
 	o.Detour.Use(w.services.APIServers)
 	w.run(proxy, api, w.services)
 	if o.pings != liveness.Nobody {
-		cluster := podnetwork.Cluster{Cache: w.mgr.GetClient(), Services: w.services}
-		w.run(podnetwork.New(w.logger, o.node, cluster.Nodes, board.SetPodNetwork))
+		w.run(podnetwork.New(w.logger, o.node, nodes, board.SetPodNetwork), routes)
 	}
 }
 

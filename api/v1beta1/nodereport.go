@@ -167,6 +167,16 @@ type SignsReport struct {
 	// +kubebuilder:validation:MaxLength=253
 	PodNetworkIPv6 string `json:"podNetworkIPv6,omitempty"`
 
+	// PodRoutesIPv4 describes the node's IPv4 routes to the pods of other nodes.
+	//
+	// +optional
+	PodRoutesIPv4 *PodRoutesReport `json:"podRoutesIPv4,omitempty"`
+
+	// PodRoutesIPv6 is the same for IPv6.
+	//
+	// +optional
+	PodRoutesIPv6 *PodRoutesReport `json:"podRoutesIPv6,omitempty"`
+
 	// ProxyStalledIPv4 means that the proxy answers that it cannot write its rules for IPv4.
 	//
 	// +optional
@@ -176,6 +186,23 @@ type SignsReport struct {
 	//
 	// +optional
 	ProxyStalledIPv6 bool `json:"proxyStalledIPv6,omitempty"`
+}
+
+// PodRoutesReport describes the routes of a node to the pods of other nodes, in one IP family.
+type PodRoutesReport struct {
+	// Kind is direct or tunneled. It is absent if the node has no such route through a gateway.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=253
+	Kind string `json:"kind,omitempty"`
+
+	// Missing names up to four nodes with serving pods to which only the default route leads, if any.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=128
+	// +kubebuilder:validation:items:MaxLength=253
+	// +listType=atomic
+	Missing []string `json:"missing,omitempty"`
 }
 
 // LinksReport describes the interfaces on which a node announces addresses.

@@ -2436,6 +2436,43 @@ spec:
                         description: PodNetworkIPv6 is the same for IPv6.
                         maxLength: 253
                         type: string
+                      podRoutesIPv4:
+                        description: PodRoutesIPv4 describes the node's IPv4 routes
+                          to the pods of other nodes.
+                        properties:
+                          kind:
+                            description: Kind is direct or tunneled. It is absent
+                              if the node has no such route through a gateway.
+                            maxLength: 253
+                            type: string
+                          missing:
+                            description: Missing names up to four nodes with serving
+                              pods to which only the default route leads, if any.
+                            items:
+                              maxLength: 253
+                              type: string
+                            maxItems: 128
+                            type: array
+                            x-kubernetes-list-type: atomic
+                        type: object
+                      podRoutesIPv6:
+                        description: PodRoutesIPv6 is the same for IPv6.
+                        properties:
+                          kind:
+                            description: Kind is direct or tunneled. It is absent
+                              if the node has no such route through a gateway.
+                            maxLength: 253
+                            type: string
+                          missing:
+                            description: Missing names up to four nodes with serving
+                              pods to which only the default route leads, if any.
+                            items:
+                              maxLength: 253
+                              type: string
+                            maxItems: 128
+                            type: array
+                            x-kubernetes-list-type: atomic
+                        type: object
                       proxy:
                         description: Proxy is the health check of kube-proxy, or of
                           its replacement.

@@ -156,8 +156,13 @@ func (l *Lab) installCalico(ctx context.Context) error {
 }
 
 // calicoFiles replaces the rules of an agent, and adds Calico's further routes: a blackhole for the
-// host's own range, and a host route to each far end of a tunnel.
+// host's own range, and a host route to each far end of a tunnel. Without one, the routes are BIRD's.
 func (l *Lab) calicoFiles(host Host, f agentFiles) agentFiles {
+	if l.surroundings.LikeCalico == CalicoRouted {
+		for i := range f.routes {
+			f.routes[i] += " proto bird"
+		}
+	}
 	f.rules = l.families.choose(fmt.Sprintf(calicoRules, "ip", PodsV4), fmt.Sprintf(calicoRules, "ip6", PodsV6))
 	for _, link := range l.families.choose(calicoTunnels.v4, calicoTunnels.v6) {
 		for _, other := range l.podNetworkHosts() {

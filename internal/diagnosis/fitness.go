@@ -80,7 +80,7 @@ func (d *Diagnosis) surveyedNodes() (out []lb.NodeName) {
 
 // nodeFindings returns dead nodes and failed checks as problems. The other findings are notes: if they fail clients, the Service has the problem.
 func (d *Diagnosis) nodeFindings() (problems, notes []Problem) {
-	failed := map[lb.Reason]bool{lb.NodeDead: true}
+	failed := map[lb.Reason]bool{lb.NodeDead: true, lb.PodNetworkFailed: d.Survey.Known.MissRoutes()}
 	for _, n := range d.Survey.Known {
 		for reason, e := range map[lb.Reason]fitness.Evidence{lb.ProxyFailed: n.Proxy, lb.APIServerLost: n.API, lb.PodNetworkFailed: n.AnyPodNetwork()} {
 			failed[reason] = failed[reason] || e == fitness.Failed
@@ -117,7 +117,7 @@ func (d *Diagnosis) silentPodNetworkNotes() []Problem {
 			return nil
 		}
 	}
-	if len(silent) == 0 {
+	if len(silent) == 0 || d.Survey.Known.MissRoutes() { // a missing route is a finding
 		return nil
 	}
 	return []Problem{{

@@ -87,6 +87,8 @@ func (d *Diagnosis) nodeState(n lb.Node) (string, Health) {
 		return "excluded by its label", Unknown
 	case !d.View.HasSpeaker(n.Name):
 		return "no ready speaker", Bad
+	case d.Survey.Known.Unrouted(n.Name) != "":
+		return "no route to its pods", Unknown
 	case len(findings) > 0 && findings[0].Reason == lb.PodNetworkFailed && !d.someHavePodNetwork():
 		return "pod network unknown", Unknown
 	case len(findings) > 0:

@@ -45,7 +45,9 @@ func (nodes Nodes) HaveSuspect() bool {
 }
 
 // MayDiffer reports whether any comparison can find a node other than fit. Unlike HaveSuspect, it ignores a check that works on no node.
-func (nodes Nodes) MayDiffer() bool { return nodes.mayDifferIn(false) || nodes.mayDifferIn(true) }
+func (nodes Nodes) MayDiffer() bool {
+	return nodes.mayDifferIn(false) || nodes.mayDifferIn(true) || nodes.MissRoutes()
+}
 
 func (nodes Nodes) mayDifferIn(ipv6 bool) bool {
 	var bad, works checks
@@ -105,10 +107,14 @@ type Comparison struct {
 	witnessed checks
 	// anyAvailable means that some candidate does not have the condition NetworkUnavailable.
 	anyAvailable bool
-	// fewestMissed is the number of pods that the best candidate cannot reach. Without a witness
-	// for the pod network, no node misses more.
+	// anyUnrouted means that some node lacks the route to the pods of another.
+	anyUnrouted bool
+	// fewestMissed is the number of pods that the best candidate cannot reach.
 	fewestMissed int
-	best         Grade
+	// availableUnrouted is the number of pods to which the best candidate without the condition
+	// NetworkUnavailable lacks a route.
+	availableUnrouted int
+	best              Grade
 }
 
 // Compare prepares the grades for one address. The candidates are the nodes that could get its clients.
@@ -119,15 +125,25 @@ func Compare(nodes Nodes, candidates []lb.NodeName, d Demand) Comparison {
 		c.witnessed.addWorking(n.Signs, d.isIPv6())
 		c.anyAvailable = c.anyAvailable || !n.NetworkUnavailable
 	}
-	if c.witnessed.podNetwork {
-		for _, name := range candidates {
-			c.fewestMissed = min(c.fewestMissed, c.pathsOf(name).missed)
-		}
+	c.anyUnrouted = nodes.MissRoutes()
+	if c.witnessed.podNetwork || c.anyUnrouted {
+		c.findBestPaths(candidates)
 	}
 	for _, name := range candidates {
 		c.best = min(c.best, c.worstSign(name).Grade)
 	}
 	return c
+}
+
+func (c *Comparison) findBestPaths(candidates []lb.NodeName) {
+	c.availableUnrouted = math.MaxInt
+	for _, name := range candidates {
+		p := c.pathsOf(name)
+		c.fewestMissed = min(c.fewestMissed, p.missed)
+		if !c.nodes[name].NetworkUnavailable {
+			c.availableUnrouted = min(c.availableUnrouted, p.unrouted)
+		}
+	}
 }
 
 // Of returns the verdict about a node. It does not have to be a candidate: a former owner may still have clients.
@@ -156,6 +172,8 @@ func (c Comparison) byCondition(name lb.NodeName, n Node) Verdict {
 	switch {
 	case !n.NetworkUnavailable || !c.anyAvailable:
 		return Verdict{}
+	case !confirmed && c.pathsOf(name).missed < c.availableUnrouted:
+		return Verdict{} // the others have dropped their routes to its pods, so it reaches the most
 	case n.NetworkLost && confirmed:
 		return Verdict{Grade: Unfit, Reason: lb.NodeNetworkUnavailable, Text: networkUnavailable, Ends: true}
 	}
@@ -198,21 +216,28 @@ func (c Comparison) gradeOfRules(name lb.NodeName, knownUntil Time) Grade {
 
 // byPodNetwork lets a node lose its clients only if they are better off on another one. The pods of a node that is cut off are out of reach for
 // all other nodes, so that node may well be the best.
+//
+// A missing route alone makes a node only doubtful, because the default route may lead to the pods.
 func (c Comparison) byPodNetwork(name lb.NodeName) Verdict {
-	if !c.witnessed.podNetwork && !c.lacksRoutes(name) {
+	checkCounts := c.witnessed.podNetwork || c.lacksRoutes(name)
+	if !checkCounts && !c.anyUnrouted {
 		return Verdict{}
 	}
 	own := c.podNetworkOf(name)
 	paths := c.pathsOf(name)
+	checkIsBad := checkCounts && own.IsBad() && !c.nodes.routesExplain(name, c.demand.isIPv6())
 	v := Verdict{Grade: Doubtful, Reason: lb.PodNetworkFailed, Text: podsCutOff}
-	if own.IsBad() {
+	switch {
+	case checkIsBad:
 		v.Text = podNetworkText(own)
+	case paths.unrouted > 0:
+		v.Text = podsUnrouted
 	}
 	worseThanOthers := paths.missed > c.fewestMissed
 	switch {
-	case worseThanOthers && (own == Failed || paths.missed == paths.all):
+	case worseThanOthers && (own == Failed || paths.confirmed == paths.all):
 		v.Grade = Unfit
-	case worseThanOthers, own.IsBad() && paths.remote > 0:
+	case worseThanOthers, checkIsBad && paths.remote > 0:
 	default:
 		return Verdict{}
 	}
@@ -228,14 +253,24 @@ func (c Comparison) podNetworkOf(name lb.NodeName) Evidence {
 	return c.nodes[name].PodNetwork.of(c.demand.isIPv6())
 }
 
-// paths counts the pods that a node forwards to: all, those on other nodes, and those that it cannot reach.
-type paths struct{ all, remote, missed int }
+// paths counts the pods that a node forwards to.
+type paths struct {
+	all int
+	// remote pods are on other nodes.
+	remote int
+	// missed pods are out of reach.
+	missed int
+	// unrouted pods are missed because a route is missing.
+	unrouted int
+	// confirmed pods are missed by more evidence than a missing route.
+	confirmed int
+}
 
 func (c Comparison) pathsOf(name lb.NodeName) (p paths) {
 	if c.staysOn(name) {
 		return paths{}
 	}
-	cutOff := c.podNetworkOf(name) == Failed
+	cutOff := c.isCutOff(name)
 	for _, e := range c.demand.Endpoints {
 		if !e.Serving {
 			continue
@@ -245,11 +280,40 @@ func (c Comparison) pathsOf(name lb.NodeName) (p paths) {
 			continue
 		}
 		p.remote++
-		if cutOff || c.podNetworkOf(e.Node) == Failed {
+		switch {
+		case cutOff, c.isCutOff(e.Node):
 			p.missed++
+			p.confirmed++
+		case c.unroutedEnd(name, e) != "":
+			p.missed++
+			p.unrouted++
+			if c.nodes[e.Node].NetworkUnavailable {
+				p.confirmed++
+			}
 		}
 	}
 	return p
+}
+
+// isCutOff reports whether a node has lost the pod network, in both directions.
+func (c Comparison) isCutOff(name lb.NodeName) bool {
+	hasFailed := c.witnessed.podNetwork && c.podNetworkOf(name) == Failed
+	return hasFailed && !c.nodes.routesExplain(name, c.demand.isIPv6())
+}
+
+// unroutedEnd returns the node whose route is missing between a node and a pod on another, or "".
+func (c Comparison) unroutedEnd(name lb.NodeName, e lb.Endpoint) lb.NodeName {
+	ipv6 := c.demand.isIPv6()
+	needsRouteBack := c.nodes[name].Routes.of(ipv6).Kind == Tunneled
+	switch {
+	case c.nodes[e.Node].Address.of(ipv6) == e.Target.Address:
+		return ""
+	case c.nodes.lacksRoute(name, e.Node, ipv6):
+		return e.Node
+	case needsRouteBack && c.nodes.lacksRoute(e.Node, name, ipv6):
+		return name
+	}
+	return ""
 }
 
 // staysOn reports whether a node forwards only to its own pods.

@@ -21,8 +21,12 @@
 //	the proxy has never answered      at once             -
 //	no route to other nodes' pods     at once             -
 //	the way to other nodes' pods      if it never worked  if it has failed, and another candidate reaches more of the Service's pods
+//	no route to one node's pods       if another reaches  if the check of the pod network has failed, too; or if all pods are
+//	                                  more pods           on nodes with NetworkUnavailable
 //	NetworkUnavailable                at once             after [NetworkGrace], if the way to other nodes' pods has failed or has no route
 //	the node's programs hang          -                   if the Service uses only the node's own pods
+//
+// NetworkUnavailable alone does not count against a node that reaches more pods than the others have routes to.
 //
 // A restarted speaker learns the bad signs of its node from the others. It cannot know which routes it had, so all routes of a doubtful node
 // become the last choice. Without gossip, a speaker knows only its own signs. Over layer 2, only NetworkUnavailable then counts. Over BGP, so does
@@ -32,6 +36,7 @@
 //
 //	evidence.go  What does one check show?
 //	signs.go     What do all checks of a node show?
+//	routes.go    To whose pods does a node lack the route?
 //	node.go      What does an observer know about a node, and since when?
 //	changes.go   Which changes of a Service break old rules?
 //	compare.go   Which grade follows?

@@ -8,6 +8,7 @@ const (
 	frozen             = "neither its speaker nor kube-proxy answers"
 	apiLost            = "it has lost the API server, so its rules may be stale"
 	podsCutOff         = "the pods of the Service are on a node that has lost the pod network"
+	podsUnrouted       = "a route between it and pods of the Service is missing"
 	noPodNetworkWorks  = "its check of the pod network fails, and works on no node: the pod network is down, or a firewall drops the check"
 )
 
@@ -65,8 +66,15 @@ func (nodes Nodes) Findings(name lb.NodeName) (out []Finding) {
 	if n.API.IsBad() {
 		out = append(out, Finding{lb.APIServerLost, apiLost})
 	}
-	shown := ByFamily[bool]{nodes.shows(name, ipv4PodsOf), nodes.shows(name, ipv6PodsOf)}
-	if shown.Has(true) {
+	shown := ByFamily[bool]{
+		IPv4: nodes.shows(name, ipv4PodsOf) && !nodes.routesExplain(name, false),
+		IPv6: nodes.shows(name, ipv6PodsOf) && !nodes.routesExplain(name, true),
+	}
+	unrouted := nodes.Unrouted(name)
+	switch {
+	case unrouted != "":
+		out = append(out, Finding{lb.PodNetworkFailed, unrouted})
+	case shown.Has(true):
 		out = append(out, Finding{lb.PodNetworkFailed, nodes.podNetworkFinding(n, shown)})
 	}
 	return out

@@ -42,21 +42,24 @@ func (nodes Nodes) harmOnTheWay(name lb.NodeName, d Demand, dead map[lb.NodeName
 		family = " (IPv6)"
 		check = ipv6PodsOf
 	}
-	witnessed := nodes.workAnywhere(check)
+	c.witnessed.podNetwork = nodes.workAnywhere(check)
 	cutOff := Finding{lb.PodNetworkFailed, podNetworkText(Failed) + family}
 	reached := false
 	for _, e := range d.Endpoints {
 		var harm Harm
+		unrouted := c.unroutedEnd(name, e)
 		switch {
 		case !e.Serving, staysHere && e.Node != name:
 			continue
 		case dead[e.Node]:
 			harm = Harm{Finding: Finding{lb.NodeDead, DeadText + ", and has pods of the Service"}, Node: e.Node}
-		case e.Node == name, e.Node == "", !witnessed:
+		case e.Node == name, e.Node == "":
 			reached = true
-		case c.podNetworkOf(name) == Failed:
+		case unrouted != "":
+			harm = Harm{Finding: Finding{lb.PodNetworkFailed, nodes.Unrouted(unrouted)}, Node: unrouted}
+		case c.isCutOff(name):
 			harm = Harm{Finding: cutOff, Node: name}
-		case c.podNetworkOf(e.Node) == Failed:
+		case c.isCutOff(e.Node):
 			harm = Harm{Finding: Finding{lb.PodNetworkFailed, "it has lost the pod network" + family + ", and has pods of the Service"}, Node: e.Node}
 		default:
 			reached = true

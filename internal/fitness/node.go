@@ -1,6 +1,10 @@
 package fitness
 
-import "time"
+import (
+	"net/netip"
+	"slices"
+	"time"
+)
 
 const (
 	// NetworkGrace is how long the condition NetworkUnavailable has to last before it confirms a fault.
@@ -19,6 +23,8 @@ const (
 // Node is what one observer knows about a node. The zero value is a node about which nothing is known, which is fit.
 type Node struct {
 	Signs
+	// Address is the node's own address. Its pods with hostNetwork have it, and need no route.
+	Address ByFamily[netip.Addr]
 	// ProxyKnownUntil and APIKnownUntil are the times up to which the node has learned of all changes. They count only while the sign is bad.
 	ProxyKnownUntil, APIKnownUntil Time
 	// NetworkUnavailable is the condition of the Node. NetworkLost means that it has lasted for NetworkGrace.
@@ -29,10 +35,22 @@ type Node struct {
 	conditionSuffices bool
 }
 
+// AddressOf returns the value for [Node.Address]: the first of a node's addresses in each IP family.
+func AddressOf(addresses []netip.Addr) (first ByFamily[netip.Addr]) {
+	for _, a := range slices.Backward(addresses) {
+		if a.Is6() {
+			first.IPv6 = a
+		} else {
+			first.IPv4 = a
+		}
+	}
+	return first
+}
+
 // IsSuspect reports whether anything may count against the node.
 func (n Node) IsSuspect() bool {
 	badSign := n.Proxy.IsBad() || n.API.IsBad() || n.PodNetwork.IPv4.IsBad() || n.PodNetwork.IPv6.IsBad()
-	return badSign || n.NetworkUnavailable || n.Frozen
+	return badSign || n.namesMissingRoutes() || n.NetworkUnavailable || n.Frozen
 }
 
 // Record follows one node for one observer. It counts from what the observer has seen, so no clocks have to agree. An observer that has just

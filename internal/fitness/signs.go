@@ -12,6 +12,8 @@ type Signs struct {
 	API Evidence
 	// PodNetwork is the way from the node to the pods of other nodes.
 	PodNetwork ByFamily[Evidence]
+	// Routes is what the node's routes to those pods show.
+	Routes ByFamily[Routes]
 }
 
 // ByFamily holds one value for each IP family.
@@ -57,5 +59,13 @@ func (s Signs) OnlyBad() Signs {
 		return Unchecked
 	}
 	pods := ByFamily[Evidence]{ifBad(s.PodNetwork.IPv4), ifBad(s.PodNetwork.IPv6)}
-	return Signs{Proxy: ifBad(s.Proxy), ProxyStalled: s.ProxyStalled, PodNetwork: pods}
+	bad := Signs{Proxy: ifBad(s.Proxy), ProxyStalled: s.ProxyStalled, PodNetwork: pods}
+	if s.namesMissingRoutes() {
+		bad.Routes = s.Routes
+	}
+	return bad
+}
+
+func (s Signs) namesMissingRoutes() bool {
+	return !s.Routes.IPv4.Missing.IsEmpty() || !s.Routes.IPv6.Missing.IsEmpty()
 }

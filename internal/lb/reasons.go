@@ -132,7 +132,7 @@ var takeoverReasons = ReasonGroup{
 		{NoUsableLink, "The previous owner has no usable network interface for the address.", "Check the cables and the state of the interfaces on that node."},
 		{ProxyFailed, "The health check of kube-proxy fails on the node, so it may forward to Pods that are gone.", "Check kube-proxy on that node."},
 		{APIServerLost, "The node has lost the API server, so its kube-proxy may forward to Pods that are gone.", "Check the route and the firewall between that node and the API server."},
-		{PodNetworkFailed, "The node does not reach the Pods of other nodes.", "Check the agent of the network plugin on that node, and that no firewall drops its tunnel."},
+		{PodNetworkFailed, "The node does not reach the Pods of other nodes, or they have no route to its Pods.", "Check the agent of the network plugin on that node, and that no firewall drops its tunnel."},
 		{NodeFrozen, "The kernel of the node answers pings, but its speaker and kube-proxy do not answer.", "Check the load, the memory and the disk of that node."},
 	},
 }

@@ -101,6 +101,7 @@ func (o *Observer) Observe(in Input, now fitness.Time) Survey {
 		faults[name] = last
 		record := o.records[name]
 		n := record.Observe(r.Signs, node.NetworkUnavailable, now)
+		n.Address = fitness.AddressOf(node.Addresses)
 		records[name] = record
 		if s.WithoutAPI[name] {
 			n.APIKnownUntil -= hearsayLag
@@ -174,7 +175,7 @@ func hasFinding(nodes fitness.Nodes) bool {
 			return true
 		}
 	}
-	return false
+	return nodes.MissRoutes() // that is a finding of the node at the other end
 }
 
 // IsTroubled reports whether a node is dead or has a finding. Only then do the endpoints of a Service matter for [Survey.Failure].

@@ -70,7 +70,10 @@ func reportsOf(reports map[lb.NodeName]report.Node) map[lb.NodeName]Report {
 func fitnessOf(nodes []lb.Node, reports map[lb.NodeName]report.Node) fitness.Nodes {
 	out := make(fitness.Nodes, len(nodes))
 	for _, n := range nodes {
-		out[n.Name] = fitness.Node{Signs: reports[n.Name].Signs, NetworkUnavailable: n.NetworkUnavailable}
+		out[n.Name] = fitness.Node{
+			Signs: reports[n.Name].Signs, Address: fitness.AddressOf(n.Addresses),
+			NetworkUnavailable: n.NetworkUnavailable,
+		}
 	}
 	return out
 }

@@ -125,6 +125,10 @@ func describeChecks(n Node) (lines []string) {
 	if s := n.Signs; s != (fitness.Signs{}) {
 		lines = append(lines, "kube-proxy: "+describeEvidence(s.Proxy), "API server: "+describeEvidence(s.API), "pod network: "+describeEvidence(s.AnyPodNetwork()))
 	}
+	routes := n.Signs.Routes
+	if missing := slices.Concat(routes.IPv4.Missing.Names(), routes.IPv6.Missing.Names()); len(missing) > 0 {
+		lines = append(lines, "no route to the pods of "+lb.JoinNames(lb.SortedSet(missing)))
+	}
 	if len(n.WithoutAPI) > 0 {
 		lines = append(lines, "other nodes without the API server: "+lb.JoinNames(n.WithoutAPI))
 	}

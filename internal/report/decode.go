@@ -50,6 +50,8 @@ func decodeFields(in *v1beta1.NodeReport) Node {
 	n.WithoutAPI = decodeList(d, "nodesWithoutAPIServer", in.NodesWithoutAPIServer, decodeNodeName)
 	if s := in.Signs; s != nil {
 		n.Signs = decodeSigns(s)
+		n.Signs.Routes.IPv4 = d.routes("signs.podRoutesIPv4", s.PodRoutesIPv4)
+		n.Signs.Routes.IPv6 = d.routes("signs.podRoutesIPv6", s.PodRoutesIPv6)
 	}
 	if l := in.Links; l != nil {
 		n.Links = &Links{
@@ -100,6 +102,14 @@ type decoder struct{ unread []string }
 
 func (d *decoder) note(format string, args ...any) {
 	d.unread = append(d.unread, fmt.Sprintf(format, args...))
+}
+
+func (d *decoder) routes(field string, in *v1beta1.PodRoutesReport) fitness.Routes {
+	if in == nil {
+		return fitness.Routes{}
+	}
+	missing := decodeList(d, field+".missing", in.Missing, decodeNodeName)
+	return fitness.Routes{Kind: fitness.RouteKind(in.Kind), Missing: fitness.NodeSetOf(missing...)}
 }
 
 // decodeList converts the valid entries of a list.

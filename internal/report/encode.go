@@ -46,6 +46,7 @@ func Encode(n Node, pod string) *v1beta1.NodeReport {
 			Proxy: encodeName(s.Proxy), ProxyStalledIPv4: s.ProxyStalled.IPv4, ProxyStalledIPv6: s.ProxyStalled.IPv6,
 			APIServer:  encodeName(s.API),
 			PodNetwork: encodeName(s.AnyPodNetwork()), PodNetworkIPv4: encodeName(s.PodNetwork.IPv4), PodNetworkIPv6: encodeName(s.PodNetwork.IPv6),
+			PodRoutesIPv4: encodeRoutes(s.Routes.IPv4), PodRoutesIPv6: encodeRoutes(s.Routes.IPv6),
 		}
 	}
 	if l := n.Links; l != nil {
@@ -104,6 +105,14 @@ func encodeAddress(a netip.Addr) string { return a.WithZone("").String() }
 
 func encodeNetwork(n lb.Network) v1beta1.NetworkReport {
 	return v1beta1.NetworkReport{Interface: encodeName(n.Link), Prefix: n.Addr.String()}
+}
+
+func encodeRoutes(r fitness.Routes) *v1beta1.PodRoutesReport {
+	if r == (fitness.Routes{}) {
+		return nil
+	}
+	missing := encodeList(r.Missing.Names(), maxItems, encodeName)
+	return &v1beta1.PodRoutesReport{Kind: encodeName(r.Kind), Missing: missing}
 }
 
 func encodePort(p lb.Port) v1beta1.PortReport {

@@ -107,6 +107,9 @@ func TestReportsSurvive(t *testing.T) {
 		{Filter: &lb.FilterStatus{State: lb.FilterWorking}},
 		{Filter: &lb.FilterStatus{State: "aStateOfALaterVersion"}},
 		{Signs: fitness.Signs{ProxyStalled: fitness.ByFamily[bool]{IPv6: true}, PodNetwork: fitness.ByFamily[fitness.Evidence]{IPv4: fitness.Works, IPv6: fitness.Failed}}},
+		{Signs: fitness.Signs{Routes: fitness.ByFamily[fitness.Routes]{
+			IPv4: fitness.Routes{Kind: fitness.Tunneled}, IPv6: fitness.Routes{Missing: fitness.NodeSetOf("b", "c")},
+		}}},
 		{Signs: fitness.Signs{Proxy: fitness.Silent, API: fitness.Works, PodNetwork: fitness.Both(fitness.Failed)}, WithoutAPI: []lb.NodeName{"b", "c"}},
 		{Probe: &lb.ProbeResult{}},
 		{Probe: &lb.ProbeResult{ID: math.MaxUint64}},

@@ -4,11 +4,13 @@
 //	grades.go  What is known about each node?
 //	signs.go   What does this speaker say about its own node?
 //	text.go    How do signs travel?
+//	routes.go  How do missing routes travel?
 //	freeze.go  Does a node hang, or only its speaker?
 package grading
 
 import (
 	"maps"
+	"net/netip"
 	"slices"
 
 	"github.com/herald-lb/herald/internal/fitness"
@@ -49,6 +51,10 @@ type Grader struct {
 	freezes map[lb.NodeName]freeze
 	// unavailable has an entry for each Node: its condition NetworkUnavailable.
 	unavailable map[lb.NodeName]bool
+	// addresses has the own addresses of each Node.
+	addresses map[lb.NodeName]fitness.ByFamily[netip.Addr]
+	// names has the name of each Node by its digest.
+	names map[string]lb.NodeName
 	// spare is the memory for the next value of Grades.Nodes.
 	spare fitness.Nodes
 }
@@ -67,8 +73,13 @@ func (g *Grader) Grades() Grades { return g.grades }
 // SetNodes reads the conditions of the Nodes, and forgets the nodes that are gone.
 func (g *Grader) SetNodes(nodes []lb.Node, v *liveness.View) {
 	g.unavailable = make(map[lb.NodeName]bool, len(nodes))
+	g.addresses = make(map[lb.NodeName]fitness.ByFamily[netip.Addr], len(nodes))
+	g.names = make(map[string]lb.NodeName, len(nodes))
 	for _, n := range nodes {
 		g.unavailable[n.Name] = n.NetworkUnavailable
+		g.addresses[n.Name] = fitness.AddressOf(n.Addresses)
+		digest := digestOf(n.Name)
+		g.names[digest] = max(g.names[digest], n.Name) // all speakers resolve a collision alike
 	}
 	maps.DeleteFunc(g.records, func(name lb.NodeName, _ *fitness.Record) bool {
 		_, exists := g.unavailable[name]
@@ -117,6 +128,9 @@ func (g *Grader) observeAll(v *liveness.View) {
 		}
 	}
 	withoutRoutes := slices.ContainsFunc(v.Peers, ranksWithoutRoutes)
+	// Without gossip, the others would not know why this node leaves an address to them.
+	allKnowRoutes := v.Gossips && !slices.ContainsFunc(v.Peers, ignoresMissingRoutes)
+	named := func(digest string) lb.NodeName { return g.names[digest] }
 	for n := range v.All {
 		frozen := n != v.Self && g.updateFreeze(n)
 		if n != v.Self && v.Started {
@@ -128,6 +142,9 @@ func (g *Grader) observeAll(v *liveness.View) {
 		signs := SignsOf(n.Signs)
 		if withoutRoutes {
 			signs = signs.WithoutRoutes()
+		}
+		if allKnowRoutes {
+			signs.Routes = routesOf(n.Signs, named)
 		}
 		known := g.observe(n.Name, signs)
 		known.Frozen = frozen
@@ -153,6 +170,7 @@ func (g *Grader) recordOf(name lb.NodeName) *fitness.Record {
 func (g *Grader) observe(name lb.NodeName, signs fitness.Signs) fitness.Node {
 	record := g.recordOf(name)
 	known := record.Observe(signs, g.unavailable[name], g.now)
+	known.Address = g.addresses[name]
 	if deadline, exists := record.Deadline(g.now); exists {
 		g.recheckAt(deadline)
 	}

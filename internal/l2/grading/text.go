@@ -29,6 +29,8 @@ const (
 	stalledLetter
 	ipv4RoutesLetter
 	ipv6RoutesLetter
+	// routesStart is where the text about the routes begins, which speakers of 2a627ca1 lack.
+	routesStart
 )
 
 // stalledLetters has the letter for each element of allStalled.
@@ -48,10 +50,11 @@ func TextOf(s fitness.Signs) string {
 		stalledLetter:       stalledLetters[slices.Index(allStalled[:], s.ProxyStalled)],
 		ipv4RoutesLetter:    letterOf(s.PodNetwork.IPv4),
 		ipv6RoutesLetter:    letterOf(s.PodNetwork.IPv6),
-	})
+	}) + textOfRoutes(s.Routes.IPv4) + textOfRoutes(s.Routes.IPv6)
 }
 
 // SignsOf reads a text. It ignores letters and checks that this release does not know.
+// It leaves out the routes: see routesOf.
 func SignsOf(text string) fitness.Signs {
 	s := fitness.Signs{Proxy: evidenceAt(text, proxyLetter), API: evidenceAt(text, apiLetter)}
 	s.PodNetwork.IPv4 = evidenceAt(text, ipv4PodsLetter)

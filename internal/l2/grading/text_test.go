@@ -1,9 +1,11 @@
 package grading
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/herald-lb/herald/internal/fitness"
+	"github.com/herald-lb/herald/internal/lb"
 )
 
 func TestSignsInGossip(t *testing.T) {
@@ -29,5 +31,27 @@ func TestThePreviousReleaseGetsTheLettersThatItKnows(t *testing.T) {
 	s := fitness.Signs{PodNetwork: fitness.ByFamily[fitness.Evidence]{IPv4: fitness.Unrouted, IPv6: fitness.Routed}}
 	if got := TextOf(s)[:ipv4RoutesLetter]; got != "--ss--" {
 		t.Errorf("the text begins with %q", got)
+	}
+}
+
+func TestMissingRoutesInGossip(t *testing.T) {
+	names := []lb.NodeName{"a", "b.example.org", "c", lb.NodeName(strings.Repeat("d", 253)), "e"}
+	byDigest := map[string]lb.NodeName{}
+	for _, name := range names {
+		byDigest[digestOf(name)] = name
+	}
+	named := func(digest string) lb.NodeName { return byDigest[digest] }
+	s := fitness.Signs{Proxy: fitness.Works}
+	s.Routes.IPv4 = fitness.Routes{Kind: fitness.Direct, Missing: fitness.NodeSetOf(names...)}
+	s.Routes.IPv6 = fitness.Routes{Kind: fitness.Tunneled, Missing: fitness.NodeSetOf(names[1:]...)}
+	text := TextOf(s)
+	if got := routesOf(text, named); got != s.Routes || len(text) > 50 {
+		t.Errorf("%v travels as %q, and arrives as %v", s.Routes, text, got)
+	}
+	for end := range text {
+		got := routesOf(text[:end], named).IPv4.Missing
+		if got != fitness.NodeSetOf(names[:len(got.Names())]...) {
+			t.Errorf("%q names %v", text[:end], got.Names())
+		}
 	}
 }

@@ -123,6 +123,28 @@ func TestRoutesDoNotCountWhileASpeakerRanksWithoutThem(t *testing.T) {
 	f.expectBurst(t, "without routes", "")
 }
 
+func TestMissingRoutesDoNotCountWhileASpeakerIgnoresThem(t *testing.T) {
+	unrouted := allWork
+	unrouted.Routes.IPv4 = fitness.Routes{Kind: fitness.Direct, Missing: fitness.NodeSetOf("a")}
+	s := podsOn(false, "a", "b", "c")
+	for i := range s.Endpoints {
+		s.Endpoints[i].Target.Address = netip.AddrFrom4([4]byte{10, 244, byte(i), 2})
+	}
+	f := healthy(s)
+	released := saying("c", allWork)
+	released.Metadata.Signs = "wwwww-ww"
+	f.step(released)
+	f.step(saying("b", unrouted))
+	if _, answers := f.answers[ofB]; answers {
+		t.Error("this node answers, although the released speaker elects b")
+	}
+	f.step(saying("c", unrouted))
+	if _, answers := f.answers[ofB]; !answers {
+		t.Error("the node that reaches all pods does not get the address after the upgrade")
+	}
+	f.expectBurst(t, "for a missing route", "")
+}
+
 func TestSignsDoNotCountWhileAnOlderSpeakerRuns(t *testing.T) {
 	f := healthy(podsOn(false, "a", "b", "c"))
 	released := saying("c", allWork)

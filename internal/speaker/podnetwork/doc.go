@@ -6,8 +6,12 @@
 // gets no answer either: a firewall may drop only pings. Each IP family is checked by itself.
 // As long as nothing has answered, the evidence says whether the node has routes to those pods.
 //
+// One answer says nothing about the pods of the remaining nodes. So a second check, which sends
+// nothing, names the nodes whose route is missing.
+//
 //   - peers.go: which addresses can be pinged?
 //   - family.go: when are they pinged, and what do the answers show?
 //   - check.go: the loop. knock.go: the TCP connections.
+//   - missing.go: which routes are missing? routecheck.go: when are they read?
 //   - cluster.go and routes.go: where do the nodes and the routes and tunnels come from?
 package podnetwork

@@ -80,6 +80,48 @@ func TestTheKernelShowsTheEndsOfTunnels(t *testing.T) {
 	}
 }
 
+// Only node 2 has a known pod, outside the range of its Node. The route to node 3 is BIRD's.
+func TestTheKernelShowsThatARouteGoesAndReturns(t *testing.T) {
+	ip := func(arguments string) { nstest.IP(t, arguments) }
+	nstest.NewNeighbor(t, "lan1")
+	ip("address add 198.51.100.1/24 dev lan1")
+	ip("address add 2001:db8::1/64 dev lan1 nodad")
+	ip("route add ::/0 via 2001:db8::fe")
+	ip("route add 172.16.2.0/26 via 198.51.100.2 dev lan1 onlink proto bird")
+	ip("route add fd00:2::/122 via 2001:db8::2 proto bird")
+	ip("route add fd00:3::/122 via 2001:db8::3 proto bird")
+	var nodes []Node
+	for n := 1; n <= 3; n++ {
+		addresses := []netip.Addr{address("198.51.100.%d", n), address("2001:db8::%d", n)}
+		node := lb.Node{Name: lb.NodeName(fmt.Sprint("node", n)), Addresses: addresses}
+		nodes = append(nodes, Node{Node: node, Ready: true})
+	}
+	nodes[1].Pods = []netip.Addr{address("172.16.%d.9", 2), address("fd00:%d::9", 2)}
+	results := make(chan string, 100)
+	report := func(r fitness.ByFamily[fitness.Routes]) { results <- fmt.Sprint(r.IPv4, ", ", r.IPv6) }
+	check := NewRouteCheck("node1", func(context.Context) []Node { return nodes }, report)
+	var running sync.WaitGroup
+	running.Go(func() { _ = check.Start(t.Context()) })
+	t.Cleanup(running.Wait)
+	await := func(want string) {
+		t.Helper()
+		timeout := time.After(time.Minute)
+		for got := ""; got != want; {
+			select {
+			case got = <-results:
+			case <-timeout:
+				t.Fatalf("timeout: the routes are %q, want %q", got, want)
+			}
+		}
+	}
+
+	await("tunneled, direct")
+	ip("route delete fd00:2::/122")
+	await("tunneled, direct; missing for node2")
+	ip("route add fd00:2::/122 via 2001:db8::2 proto bird")
+	await("tunneled, direct")
+}
+
 // startCheck runs the check on node 1 of two. Its result waits for the next change of the evidence.
 func startCheck(t *testing.T, ranges string) (await func(fitness.Evidence)) {
 	var nodes []Node

@@ -158,7 +158,7 @@ func trueFirst(a, b bool) int {
 	return 1
 }
 
-// placeOf prefers a pod in the node's range. A pod in the node's own network says nothing about the pod network.
+// placeOf prefers a pod in the node's range.
 func (s surveyor) placeOf(n Node, ends map[netip.Addr]netip.Addr) (p place) {
 	for _, outer := range n.Addresses {
 		p.tunnelEnd = cmp.Or(p.tunnelEnd, ends[outer])
@@ -169,12 +169,16 @@ func (s surveyor) placeOf(n Node, ends map[netip.Addr]netip.Addr) (p place) {
 		}
 	}
 	for _, pod := range n.Pods {
-		usable := pod.Is6() == s.ipv6 && !slices.Contains(n.Addresses, pod)
-		if usable && !p.podRange.Contains(p.pod) {
+		if s.isInPodNetwork(pod, n) && !p.podRange.Contains(p.pod) {
 			p.pod = pod
 		}
 	}
 	return p
+}
+
+// isInPodNetwork is false for a pod of the other IP family, and for one in its node's own network.
+func (s surveyor) isInPodNetwork(pod netip.Addr, n Node) bool {
+	return pod.Is6() == s.ipv6 && !slices.Contains(n.Addresses, pod)
 }
 
 // routeTo returns the route to the pods of a node. Some plugins ignore the range of the Node, so a route counts for the range only if it is the same.

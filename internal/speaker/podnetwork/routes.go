@@ -14,6 +14,8 @@ type route struct {
 	link    int
 	// local means that this node has the address.
 	local bool
+	// onLink means that the gateway lies in no network of the link, as with the tunnels of plugins.
+	onLink bool
 }
 
 func (r route) exists() bool { return r.to.IsValid() }
@@ -27,13 +29,44 @@ func lookUp(addr netip.Addr) route {
 	if err != nil || len(found) == 0 || found[0].Dst == nil {
 		return route{}
 	}
-	r := found[0]
+	return routeOf(found[0], addr)
+}
+
+// routeOf converts a route that leads to an address.
+func routeOf(r netlink.Route, addr netip.Addr) route {
 	bits, _ := r.Dst.Mask.Size()
 	if bits == 0 {
 		return route{}
 	}
 	gateway, _ := netip.AddrFromSlice(r.Gw)
-	return route{to: netip.PrefixFrom(addr, bits).Masked(), gateway: gateway.Unmap(), link: r.LinkIndex, local: r.Type == unix.RTN_LOCAL}
+	return route{
+		to: netip.PrefixFrom(addr, bits).Masked(), gateway: gateway.Unmap(), link: r.LinkIndex,
+		local: r.Type == unix.RTN_LOCAL, onLink: r.Flags&unix.RTNH_F_ONLINK != 0,
+	}
+}
+
+// birdRoutes returns one route of BIRD for each gateway. Calico lets BIRD set its routes.
+func birdRoutes(ipv6 bool) map[netip.Addr]route {
+	routes := map[netip.Addr]route{}
+	add := func(found netlink.Route) bool {
+		if found.Dst != nil {
+			to, _ := netip.AddrFromSlice(found.Dst.IP)
+			r := routeOf(found, to.Unmap())
+			routes[r.gateway] = r
+		}
+		return true
+	}
+	filter := &netlink.Route{Protocol: unix.RTPROT_BIRD}
+	// A change interrupts the list, and also leads to another reading.
+	_ = netlink.RouteListFilteredIter(addressFamily(ipv6), filter, netlink.RT_FILTER_PROTOCOL, add)
+	return routes
+}
+
+func addressFamily(ipv6 bool) int {
+	if ipv6 {
+		return unix.AF_INET6
+	}
+	return unix.AF_INET
 }
 
 // tunnelEnds maps the outer addresses of the far ends of VXLAN tunnels to their inner addresses in one
@@ -43,12 +76,8 @@ func tunnelEnds(ipv6 bool) map[netip.Addr]netip.Addr {
 		link int
 		mac  string
 	}
-	family := unix.AF_INET
-	if ipv6 {
-		family = unix.AF_INET6
-	}
 	inner := map[station]netip.Addr{}
-	neighbors, _ := netlink.NeighList(0, family) // without an end, the pods of a node still show its tunnel
+	neighbors, _ := netlink.NeighList(0, addressFamily(ipv6)) // without an end, the pods of a node still show its tunnel
 	for _, n := range neighbors {
 		addr, valid := netip.AddrFromSlice(n.IP)
 		if valid && n.State&netlink.NUD_PERMANENT != 0 {

@@ -42,7 +42,13 @@ func (b *Board) SetPodNetwork(e fitness.ByFamily[fitness.Evidence]) {
 	b.set("pod network, IPv6", e.IPv6, func(s *fitness.Signs) { s.PodNetwork.IPv6 = e.IPv6 })
 }
 
-func (b *Board) set(check string, result fitness.Evidence, change func(*fitness.Signs)) {
+// SetRoutes takes what the routes to the pods of other nodes show.
+func (b *Board) SetRoutes(r fitness.ByFamily[fitness.Routes]) {
+	b.set("routes to pods, IPv4", r.IPv4, func(s *fitness.Signs) { s.Routes.IPv4 = r.IPv4 })
+	b.set("routes to pods, IPv6", r.IPv6, func(s *fitness.Signs) { s.Routes.IPv6 = r.IPv6 })
+}
+
+func (b *Board) set(check string, result any, change func(*fitness.Signs)) {
 	b.mu.Lock()
 	before := b.signs
 	change(&b.signs)
