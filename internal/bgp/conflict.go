@@ -29,6 +29,14 @@ func (s *Speaker) mayHavePredecessor() bool { return time.Since(s.created) < pre
 //
 // The session belongs to that program even after it has ended. Nothing on the node tells a removed
 // program from one that restarts, or that waits minutes for its next attempt.
+//
+// The speaker can still keep the other program out:
+//   - if that has no session at some time in the speaker's first 10 s, as after a reboot, or when
+//     the BGPPeer is created;
+//   - if it uses another address of the same router, or accepts the session on another port than 179;
+//   - with passive or BFD, by opening their ports first;
+//   - with BFD on an unnumbered session, because the router ends the program's session when the
+//     speaker stops.
 func (c *connector) checkConflict(p lb.Peer, router netip.AddrPort) *sessionError {
 	const see = `see "Plugins that speak BGP" or "Retire frr-k8s" in the documentation`
 	s := c.session

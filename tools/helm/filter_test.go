@@ -18,7 +18,7 @@ func speakerPod(t *testing.T, objects []object) corev1.PodSpec {
 }
 
 func TestTheFilterCanBeLeftOut(t *testing.T) {
-	patches := patchesOfThePageSecurity(t, "filter-socket")
+	patches := patchesOfThePage(t, "website/content/docs/security.md", "filter-socket")
 	for name, objects := range map[string][]object{
 		"chart":          render(t, "speaker: {filter: {enabled: false, resetDelay: 1m}}").objects,
 		"config/default": kustomize(t, patches, nil),

@@ -62,10 +62,11 @@ func TestGuardsSurviveChanges(t *testing.T) {
 	}
 }
 
-// patchesOfThePageSecurity returns the kustomization that contains a word.
-func patchesOfThePageSecurity(t *testing.T, word string) string {
+// patchesOfThePage returns the kustomization that contains a word. The file is relative to the
+// root of the repository.
+func patchesOfThePage(t *testing.T, file, word string) string {
 	t.Helper()
-	page, err := os.ReadFile("../../website/content/docs/security.md")
+	page, err := os.ReadFile("../../" + file)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,7 +80,7 @@ func patchesOfThePageSecurity(t *testing.T, word string) string {
 }
 
 func TestTheKustomizationThatLeavesSlicesToKubernetes(t *testing.T) {
-	objects := kustomize(t, patchesOfThePageSecurity(t, "endpointslices"), nil)
+	objects := kustomize(t, patchesOfThePage(t, "config/README.md", "endpointslices"), nil)
 	i := installed{objects: objects, namespace: namespace, controller: all[appsv1.Deployment](t, objects, "Deployment")[0].Spec.Template}
 	i.wantPermission(t, "default", "patch", "pods/status", "")
 	if i.may(t, i.controller, "default", "patch", "endpointslices", "") {
@@ -88,9 +89,9 @@ func TestTheKustomizationThatLeavesSlicesToKubernetes(t *testing.T) {
 }
 
 // The page has a kustomization that does without the two roles that let the controller read all pods.
-func TestTheKustomizationOfThePageSecurity(t *testing.T) {
+func TestTheKustomizationThatRemovesTheRolesForPods(t *testing.T) {
 	for name, objects := range map[string][]object{
-		"kustomize": kustomize(t, patchesOfThePageSecurity(t, "ClusterRoleBinding"), nil),
+		"kustomize": kustomize(t, patchesOfThePage(t, "config/README.md", "ClusterRoleBinding"), nil),
 		"chart":     release(t, "herald", namespace, "controller: {removeDeadPods: false, protectAPIServerAddress: false}"),
 	} {
 		i := installed{objects: objects, namespace: namespace, controller: all[appsv1.Deployment](t, objects, "Deployment")[0].Spec.Template}

@@ -5,6 +5,17 @@
 //	loop.go    What is sent to the filter, and when?
 //	probe.go   Do the pods of a silent node answer after all?
 //	report.go  What does the operator see?
+//
+// # Rare cases
+//
+//   - A UDP client on this node gets EPERM for a packet that the filter drops.
+//   - Clients that repeat their SYN less often than Linux 6.5 wait longer for a living pod.
+//   - If a firewall drops the segment that wakes an idle client, the client gets its reset with its
+//     next request.
+//   - A speaker that starts while a node is dead filters nothing for that node.
+//   - A node that dies after it has stopped answering pings is not filtered, because its pods
+//     answered at first.
+//   - At most 4,096 ports of pods are filtered.
 package filtering
 
 import (
