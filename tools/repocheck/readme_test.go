@@ -65,7 +65,8 @@ func TestFirstCommandsAreThoseOfThePageStart(t *testing.T) {
 // The release files do not exist before the first release, so the documentation must say that there is no release yet.
 func TestDocumentationSaysWhetherThereIsARelease(t *testing.T) {
 	released := regexp.MustCompile(`(?m)^## v?\d`).MatchString(readText(t, "CHANGELOG.md"))
-	for _, page := range []string{"README.md", "website/content/docs/start/_index.md"} {
+	pages := []string{"README.md", "website/content/_index.md", "website/content/docs/start/_index.md"}
+	for _, page := range pages {
 		if strings.Contains(readText(t, page), "There is no release yet.") == released {
 			t.Errorf("%s does not agree with CHANGELOG.md (CHANGELOG.md lists a release: %v)", page, released)
 		}
