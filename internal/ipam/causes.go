@@ -95,7 +95,9 @@ var causes = []causeInfo{
 	},
 	{
 		wrongFamilies, "the requested addresses %s do not match the IP families of the cluster IPs %s",
-		"Request addresses of each IP family of the Service, and of no other.",
+		"Request addresses of each IP family of the Service, and of no other. " +
+			"For two families, use the annotation metallb.io/loadBalancerIPs: spec.loadBalancerIP holds only one. " +
+			"For one family, set ipFamilyPolicy to SingleStack.",
 	},
 	{
 		notShareable, "can't share %q with %s: %s",
