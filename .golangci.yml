@@ -23,6 +23,8 @@ linters:
       exclude-functions:
         # An error of the log cannot be logged.
         - (github.com/go-kit/log.Logger).Log
+    misspell:
+      ignore-rules: [mosquitto] # the MQTT broker
     revive:
       rules:
         - name: context-as-argument

@@ -6,7 +6,6 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/herald-lb/herald/internal/diagnosis/arpquery"
 	"github.com/herald-lb/herald/internal/diagnosis/connect"
@@ -14,12 +13,8 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis/proposal"
 )
 
-const (
-	// connectTime allows for one lost packet.
-	connectTime = 1500 * time.Millisecond
-	// askedNodes limits the nodes that show whether a network can be reached.
-	askedNodes = 3
-)
+// askedNodes limits the nodes that show whether a network can be reached.
+const askedNodes = 3
 
 // askedPorts need not be open: a refusal shows a machine, too.
 var askedPorts = []uint16{22, 80, 443}
@@ -107,7 +102,7 @@ func answeringTCP(ctx context.Context, addresses []netip.Addr, ports []uint16) (
 }
 
 func answersTCP(ctx context.Context, target netip.AddrPort) bool {
-	dialer := net.Dialer{Timeout: connectTime}
+	dialer := net.Dialer{Timeout: connect.Timeout}
 	connection, err := dialer.DialContext(ctx, "tcp", target.String())
 	if err != nil {
 		return connect.IsRefusal(err)

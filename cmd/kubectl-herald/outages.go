@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -12,8 +13,12 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis/reach"
 )
 
-// lookupTimeout limits the wait for an API server that may have failed with the node.
-const lookupTimeout = 5 * time.Second
+const (
+	// lookupTimeout limits the wait for an API server that may have failed with the node.
+	lookupTimeout = 5 * time.Second
+	// loginWatchTime keeps a watch below the 100 connections after which MySQL blocks a source.
+	loginWatchTime = 2 * time.Minute
+)
 
 // outageWatch is "test --watch".
 type outageWatch struct {
@@ -26,6 +31,15 @@ type outageWatch struct {
 
 // watchOutages runs until ctx ends. It returns errProblem if there was an outage.
 func watchOutages(ctx context.Context, a *app, in reach.Input, targets []*reach.Target, interval time.Duration) error {
+	if slices.ContainsFunc(targets, func(t *reach.Target) bool { return t.Greets }) {
+		// The server may see one node as the source for all addresses, and for all other clients.
+		interval = max(interval, time.Duration(len(targets))*connect.LoginPause)
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, loginWatchTime)
+		defer cancel()
+		fmt.Fprintf(a.ErrOut, "\nThe server may block clients that do not log in, so this watch is slow and "+
+			"ends after %s. To measure short outages, watch a web server.\n", loginWatchTime)
+	}
 	fmt.Fprintf(a.ErrOut, "\nConnecting every %s to each address that has answered. Press Ctrl-C to end.\n", interval)
 	w := &outageWatch{app: a, service: argument(in.Why.Service)}
 	var all sync.WaitGroup

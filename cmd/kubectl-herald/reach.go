@@ -42,7 +42,7 @@ func testCommand(a *app) *cobra.Command {
 		Short: "Connect to a Service from this machine, and name the part that fails",
 		Long: "Connect to a Service from this machine, and name the part that fails.\n\n" +
 			"The command tries the Service's addresses, its port on each node, and each pod through a\n" +
-			"port-forward. It opens few connections, and sends no data except a query to UDP port 53.\n" +
+			"port-forward. It opens few connections, and sends no data except queries to UDP port 53.\n" +
 			"The exit status is 1 if this machine cannot give a verdict.",
 		Example: "  kubectl herald test web\n" +
 			"  kubectl herald test --all -n shop\n" +
@@ -58,7 +58,7 @@ func testCommand(a *app) *cobra.Command {
 	flags := command.Flags()
 	flags.BoolVar(&o.all, "all", false, "test all Services of Herald; -n limits them to one namespace")
 	flags.BoolVarP(&o.watch, "watch", "w", false,
-		"go on connecting, and print each outage; servers such as SSH and MySQL may block this machine")
+		"go on connecting, and print each outage; slowly, if the server expects a login")
 	flags.DurationVar(&o.interval, "interval", 100*time.Millisecond, "time between the connections of --watch")
 	return command
 }
@@ -236,6 +236,9 @@ func describeReplies(t *reach.Target) string {
 	text := fmt.Sprintf("%d of %d", t.Answered, t.Tried)
 	if t.Refused > 0 {
 		text += fmt.Sprintf(", %d refused", t.Refused)
+	}
+	if t.Stalled > 0 {
+		text += fmt.Sprintf(", %d stalled", t.Stalled)
 	}
 	if t.Late > 0 {
 		text += fmt.Sprintf(", %d late", t.Late)

@@ -53,6 +53,7 @@ func setUp(ctx context.Context, l *lab.Lab) error {
 		service("on-nodes", "nodes", "ports: [{port: 80}]"),
 		service("wrong-port", "lan", "ports: [{port: 81}]"),
 		service("dns", "lan", "ports: [{port: 53, targetPort: 8080, protocol: UDP}]"),
+		service("wrong-dns", "lan", "ports: [{port: 53, protocol: UDP}]"),
 		service("ntp", "lan", "ports: [{port: 123, targetPort: 8080, protocol: UDP}]"),
 		service("ranges", "lan", "ports: [{port: 80}], loadBalancerSourceRanges: [10.9.0.0/16]"),
 	}, "---\n"))
@@ -68,8 +69,12 @@ func awaitVerdict(ctx context.Context, t *testing.T, args, want, text string) {
 // checkVerdict runs the test on the client. It must have the exit status and part in want, such as
 // "2 node", and its output must have the text.
 func checkVerdict(ctx context.Context, t *testing.T, args, want, text string) error {
+	return checkVerdictOn(ctx, t, lab.Client, args, want, text)
+}
+
+func checkVerdictOn(ctx context.Context, t *testing.T, host lab.Host, args, want, text string) error {
 	line := append([]string{herald.Plugin(root), "test", "-o", "json"}, strings.Fields(args)...)
-	command := must.Get(cluster.Command(ctx, lab.Client, line...))(t)
+	command := must.Get(cluster.Command(ctx, host, line...))(t)
 	output, failure := command.Output()
 	var answer struct {
 		Services []struct{ Part, Verdict string }
@@ -131,13 +136,17 @@ func TestOutsideTheNetwork(t *testing.T) {
 }
 
 func drop(ctx context.Context, t *testing.T, hook, match string, hosts ...lab.Host) {
-	const table = "table inet fault { chain fault { type filter hook %s priority -10; %s drop; }; }"
 	for _, host := range hosts {
-		must.Get(cluster.Exec(ctx, host, "nft", fmt.Sprintf(table, hook, match)))(t)
-		t.Cleanup(func() {
-			must.Get(cluster.Exec(context.Background(), host, "nft", "delete table inet fault"))(t)
-		})
+		addChain(ctx, t, host, fmt.Sprintf("type filter hook %s priority -10; %s drop", hook, match))
 	}
+}
+
+// addChain gives a host a chain of nftables until the test ends.
+func addChain(ctx context.Context, t *testing.T, host lab.Host, chain string) {
+	must.Get(cluster.Exec(ctx, host, "nft", "table inet fault { chain fault { "+chain+"; }; }"))(t)
+	t.Cleanup(func() {
+		must.Get(cluster.Exec(context.Background(), host, "nft", "delete table inet fault"))(t)
+	})
 }
 
 func TestWatchShowsAPowerCut(t *testing.T) {

@@ -1,5 +1,5 @@
 // Package connect opens the connections of "kubectl herald test". It needs no privileges, and
-// sends no data except a DNS query. Package reach chooses the targets and judges the results.
+// sends no data except DNS queries. Package reach chooses the targets and judges the results.
 package connect
 
 import (
@@ -8,23 +8,27 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/netip"
+	"os"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
 
 	"golang.org/x/net/dns/dnsmessage"
-	corev1 "k8s.io/api/core/v1"
 
 	"github.com/herald-lb/herald/internal/diagnosis/reach"
 )
 
 const (
-	// timeout allows for one lost packet.
-	timeout = 2500 * time.Millisecond
+	// Timeout allows for one lost packet, and for Windows, which reports a refusal only after 2 s.
+	Timeout = 2500 * time.Millisecond
 	// onTime ends just before TCP sends its first packet again (RFC 6298, section 2.1).
 	onTime = 900 * time.Millisecond
 	// spacing keeps the connections to one target from filling a short listen queue.
 	spacing = 25 * time.Millisecond
+	// LoginPause is twice what OpenSSH charges a source for a connection without a login. It blocks
+	// a source that runs up 15 s: see PerSourcePenalties in sshd_config(5).
+	LoginPause = 2 * time.Second
 	// windowsRefused is WSAECONNREFUSED.
 	windowsRefused = syscall.Errno(10061)
 )
@@ -42,34 +46,71 @@ func All(ctx context.Context, targets []*reach.Target, pods Pods) {
 	all.Wait()
 }
 
+// try gives the first connection a head start. If the server greets, no other follows: such servers,
+// as SSH and MySQL, count the connections without a login, and block their source.
 func try(ctx context.Context, t *reach.Target) {
-	replies := make([]reach.Reply, t.Wanted)
-	var all sync.WaitGroup
-	for i := range replies {
-		all.Go(func() { replies[i] = once(ctx, t, timeout) })
+	limit := Timeout
+	if t.Kind == reach.ClosedPort {
+		limit = onTime // silence is the usual result, and must not slow down each test
+	}
+	replies := make(chan outcome, t.Wanted)
+	open := func() { replies <- once(ctx, t, limit) }
+	record := func(r outcome) {
+		t.Record(r.reply)
+		t.Greets = t.Greets || r.greets
+	}
+	further := t.Wanted - 1
+	go open()
+	select {
+	case first := <-replies:
+		record(first)
+	case <-time.After(onTime):
+	}
+	if t.Greets && t.Tried == 1 {
+		t.Wanted = 0
+		time.Sleep(LoginPause) // the user may repeat the test at once
+		return
+	}
+	for range further {
+		go open()
 		time.Sleep(spacing)
 	}
-	all.Wait()
-	for _, r := range replies {
-		t.Record(r)
+	for t.Wanted > 0 {
+		record(<-replies)
 	}
 }
 
-func once(ctx context.Context, t *reach.Target, limit time.Duration) reach.Reply {
+// outcome describes one connection.
+type outcome struct {
+	reply  reach.Reply
+	greets bool // the server has sent data over TCP
+}
+
+func once(ctx context.Context, t *reach.Target, limit time.Duration) (r outcome) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	exchange := handshake
-	if t.Protocol == corev1.ProtocolUDP {
-		exchange = queryDNS
-	}
 	start := time.Now()
-	err := exchange(ctx, netip.AddrPortFrom(t.Address, t.Port))
-	switch {
-	case err == nil && time.Since(start) > onTime:
-		return reach.LateAnswer
-	case err == nil:
-		return reach.Answer
-	case IsRefusal(err):
+	to := netip.AddrPortFrom(t.Address, t.Port)
+	connection, err := new(net.Dialer).DialContext(ctx, strings.ToLower(string(t.Protocol)), to.String())
+	if err != nil {
+		return outcome{reply: failure(err)}
+	}
+	defer connection.Close()
+	took := time.Since(start)
+	if tcp, isTCP := connection.(*net.TCPConn); isTCP {
+		r = finish(ctx, tcp)
+	} else {
+		r.reply = queryDNS(ctx, connection)
+		took = time.Since(start)
+	}
+	if r.reply == reach.Answer && took > onTime {
+		r.reply = reach.LateAnswer
+	}
+	return r
+}
+
+func failure(err error) reach.Reply {
+	if IsRefusal(err) {
 		return reach.Refusal
 	}
 	return reach.Silence
@@ -80,41 +121,55 @@ func IsRefusal(err error) bool {
 	return errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, windowsRefused)
 }
 
-func handshake(ctx context.Context, to netip.AddrPort) error {
-	connection, err := new(net.Dialer).DialContext(ctx, "tcp", to.String())
-	if err == nil {
-		_ = connection.Close()
+// finish sends a FIN, to see whether packets still arrive after the handshake. A server then greets,
+// closes or resets. If it does none of these, its kernel still acknowledges the FIN.
+func finish(ctx context.Context, connection *net.TCPConn) outcome {
+	stop := context.AfterFunc(ctx, func() { _ = connection.SetReadDeadline(time.Now()) })
+	defer stop()
+	_ = connection.CloseWrite() // fails only after a reset, which Read reports, too
+	n, err := connection.Read(make([]byte, 1500))
+	isStalled := false
+	raw, rawErr := connection.SyscallConn()
+	if errors.Is(err, os.ErrDeadlineExceeded) && rawErr == nil {
+		_ = raw.Control(func(socket uintptr) { isStalled = isInFinWait1(socket) })
 	}
-	return err
+	if isStalled {
+		return outcome{reply: reach.Stall}
+	}
+	return outcome{reply: reach.Answer, greets: n > 0}
 }
 
-// queryDNS asks in the class CHAOS, which a server answers or refuses without asking another one.
-// Any reply shows that the way works.
-func queryDNS(ctx context.Context, to netip.AddrPort) error {
-	message := dnsmessage.Message{
-		Header: dnsmessage.Header{ID: uint16(rand.Uint32())},
-		Questions: []dnsmessage.Question{{
-			Name: dnsmessage.MustNewName("version.bind."), Type: dnsmessage.TypeTXT, Class: dnsmessage.ClassCHAOS,
-		}},
-	}
-	query, err := message.Pack()
-	if err != nil {
-		return err
-	}
-	connection, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(to))
-	if err != nil {
-		return err
-	}
-	defer connection.Close()
+// questions need no other server. The second is for servers that forward the first nevertheless.
+// It is not sent at once, because AdGuard Home drops it, and limits the rate of queries.
+var questions = []dnsmessage.Question{
+	{Name: dnsmessage.MustNewName("localhost."), Type: dnsmessage.TypeA, Class: dnsmessage.ClassINET},
+	{Name: dnsmessage.MustNewName("version.bind."), Type: dnsmessage.TypeTXT, Class: dnsmessage.ClassCHAOS},
+}
+
+// queryDNS repeats its questions after a second, as TCP would. Any reply shows that the way works.
+func queryDNS(ctx context.Context, connection net.Conn) reach.Reply {
 	stop := context.AfterFunc(ctx, func() { _ = connection.Close() })
 	defer stop()
-	if _, err := connection.Write(query); err != nil {
-		return err
+	const gap = 50 * time.Millisecond
+	for i, wait := range []time.Duration{gap, time.Second - gap, gap, Timeout} {
+		message := dnsmessage.Message{
+			Header:    dnsmessage.Header{ID: uint16(rand.Uint32()), RecursionDesired: true},
+			Questions: []dnsmessage.Question{questions[i%len(questions)]},
+		}
+		query, _ := message.Pack() // the questions are valid
+		_ = connection.SetReadDeadline(time.Now().Add(wait))
+		_, err := connection.Write(query)
+		if err == nil {
+			_, err = connection.Read(make([]byte, 1500))
+		}
+		if err == nil {
+			return reach.Answer
+		}
+		if !errors.Is(err, os.ErrDeadlineExceeded) {
+			return failure(err)
+		}
 	}
-	repeat := time.AfterFunc(time.Second, func() { _, _ = connection.Write(query) }) // as TCP would
-	defer repeat.Stop()
-	_, err = connection.Read(make([]byte, 1500))
-	return err
+	return reach.Silence
 }
 
 // Source returns the address from which this machine would connect, or the zero value if it has no

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"sync"
 	"testing"
 
 	"golang.org/x/net/dns/dnsmessage"
@@ -21,44 +22,75 @@ func tryOnce(t *testing.T, server net.Addr, protocol corev1.Protocol) reach.Targ
 	return target
 }
 
+// The kernel accepts the connection, and no program ever reads, writes or closes.
+func TestAQuietServerAnswers(t *testing.T) {
+	t.Parallel()
+	server, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close()
+	to := netip.MustParseAddrPort(server.Addr().String())
+	target := reach.Target{Address: to.Addr(), Port: to.Port(), Protocol: corev1.ProtocolTCP}
+	if got := once(t.Context(), &target, onTime); got != (outcome{reply: reach.Answer}) {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestAConnectionCarriesNoData(t *testing.T) {
 	server, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := tryOnce(t, server.Addr(), corev1.ProtocolTCP); got.Answered != 1 {
+	var serving sync.WaitGroup
+	serving.Go(func() {
+		connection, err := server.Accept()
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		defer connection.Close()
+		if data, err := io.ReadAll(connection); err != nil || len(data) > 0 {
+			t.Errorf("the server got %q, %v", data, err)
+		}
+	})
+	if got := tryOnce(t, server.Addr(), corev1.ProtocolTCP); got.Answered != 1 || got.Greets {
 		t.Fatalf("an open port: got %+v", got)
 	}
-	connection, err := server.Accept()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer connection.Close()
-	if data, err := io.ReadAll(connection); err != nil || len(data) > 0 {
-		t.Errorf("the server got %q, %v", data, err)
-	}
+	serving.Wait()
 	server.Close()
 	if got := tryOnce(t, server.Addr(), corev1.ProtocolTCP); got.Refused != 1 {
 		t.Errorf("a closed port: got %+v", got)
 	}
 }
 
-func TestUDPGetsADNSQuery(t *testing.T) {
-	server, err := net.ListenPacket("udp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
+// The first server imitates AdGuard Home, and the second a forwarder that has lost its upstream.
+func TestADNSServerMayDropOneOfTheQuestions(t *testing.T) {
+	for _, dropped := range []string{"version.bind.", "localhost."} {
+		server, err := net.ListenPacket("udp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		go echoQueries(server, dropped)
+		if got := tryOnce(t, server.LocalAddr(), corev1.ProtocolUDP); got.Answered != 1 {
+			t.Errorf("without %s: got %+v", dropped, got)
+		}
+		server.Close()
 	}
-	defer server.Close()
-	go func() {
-		packet := make([]byte, 512)
-		n, client, _ := server.ReadFrom(packet)
+}
+
+func echoQueries(server net.PacketConn, dropped string) {
+	packet := make([]byte, 512)
+	for {
+		n, client, err := server.ReadFrom(packet)
+		if err != nil {
+			return
+		}
 		var query dnsmessage.Message
-		if query.Unpack(packet[:n]) == nil && len(query.Questions) == 1 {
+		isValid := query.Unpack(packet[:n]) == nil && len(query.Questions) == 1
+		if isValid && query.Questions[0].Name.String() != dropped {
 			_, _ = server.WriteTo(packet[:n], client)
 		}
-	}()
-	if got := tryOnce(t, server.LocalAddr(), corev1.ProtocolUDP); got.Answered != 1 {
-		t.Errorf("got %+v", got)
 	}
 }
 

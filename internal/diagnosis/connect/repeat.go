@@ -31,7 +31,7 @@ func Repeat(ctx context.Context, t *reach.Target, interval time.Duration, report
 			}
 			a := attempt{time.Now(), make(chan reach.Reply, 1)}
 			// An interrupted connection would look like an outage.
-			go func() { a.reply <- once(context.WithoutCancel(ctx), t, onTime) }()
+			go func() { a.reply <- once(context.WithoutCancel(ctx), t, onTime).reply }()
 			attempts <- a
 		}
 	}()

@@ -54,12 +54,17 @@ func (o *Outages) Add(start time.Time, answered bool) (over *Outage) {
 	return nil
 }
 
-// Watchable returns each address that has answered, with the first such port.
+// Watchable returns each address that has answered, with its first port whose server does not greet.
+// If all greet, it has the first of these.
 func (r Result) Watchable() (out []*Target) {
 	for _, t := range r.Targets {
-		isListed := slices.ContainsFunc(out, func(o *Target) bool { return o.Address == t.Address })
-		if t.Kind == Address && answers(t) && !isListed {
+		i := slices.IndexFunc(out, func(o *Target) bool { return o.Address == t.Address })
+		switch {
+		case t.Kind != Address || !answers(t):
+		case i < 0:
 			out = append(out, t)
+		case out[i].Greets && !t.Greets:
+			out[i] = t
 		}
 	}
 	return out

@@ -70,7 +70,8 @@ func Test(in Input, connect func([]*Target)) Result {
 	r := in.sumUp(findings)
 	r.Service = in.Why.Service
 	r.Unreadable = in.Why.Unreadable
-	r.Targets = slices.DeleteFunc(targetsOf(paths), func(t *Target) bool { return t.Kind == Kubelet })
+	isAuxiliary := func(t *Target) bool { return t.Kind == Kubelet || t.Kind == ClosedPort }
+	r.Targets = slices.DeleteFunc(targetsOf(paths), isAuxiliary)
 	r.Notes = slices.Concat(r.Notes, in.Why.Notes)
 	for _, text := range slices.Concat(in.Why.Warnings, leftOut, in.limits()) {
 		r.Notes = append(r.Notes, diagnosis.Problem{Message: text})
@@ -81,13 +82,13 @@ func Test(in Input, connect func([]*Target)) Result {
 // targetsOf returns each target once. The paths of both IP families share their pods.
 func targetsOf(paths []*path) (out []*Target) {
 	for _, p := range paths {
-		for _, t := range slices.Concat(p.addresses, p.nodes, p.pods, p.kubelets) {
+		for _, t := range slices.Concat(p.addresses, p.nodes, p.pods, p.kubelets, p.closedPorts) {
 			if !slices.Contains(out, t) {
 				out = append(out, t)
 			}
 		}
 	}
-	order := []Kind{Address, Node, Pod, Kubelet}
+	order := []Kind{Address, Node, Pod, Kubelet, ClosedPort}
 	slices.SortStableFunc(out, func(a, b *Target) int {
 		return slices.Index(order, a.Kind) - slices.Index(order, b.Kind)
 	})

@@ -59,7 +59,9 @@ func (w *world) test() Result {
 	return Test(w.Input, func(targets []*Target) {
 		for _, t := range targets {
 			for t.Wanted > 0 {
-				w.connections++
+				if t.Kind != ClosedPort {
+					w.connections++
+				}
 				t.Record(w.reply(t))
 			}
 		}
@@ -84,6 +86,9 @@ func (w *world) reply(t *Target) Reply {
 		if reply, isBroken := w.broken[hop]; isBroken {
 			return reply
 		}
+	}
+	if t.Kind == ClosedPort {
+		return Silence
 	}
 	return Answer
 }
@@ -119,6 +124,27 @@ func TestVerdicts(t *testing.T) {
 		w.Slices = append(w.Slices, w.Slices[0])
 		w.Slices[1].AddressType = "IPv6"
 	}
+	onlyIPv6 := func(w *world) {
+		address := netip.MustParseAddr("2001:db8::1")
+		w.Service.Status.LoadBalancer.Ingress[0].IP = address.String()
+		w.Slices[0].AddressType = "IPv6"
+		w.Source = func(to netip.Addr) netip.Addr { return to }
+		for i := range w.Cluster.Objects.Nodes {
+			address = address.Next()
+			w.Cluster.Objects.Nodes[i].Addresses = []netip.Addr{address}
+		}
+	}
+	overBGP := func(w *world) { w.Why.Addresses[0].BGP = []lb.NodeName{"node0"} }
+	reply := func(r Reply, hops string) func(*world) {
+		return func(w *world) {
+			for hop := range strings.FieldsSeq(hops) {
+				w.broken[hop] = r
+			}
+		}
+	}
+	both := func(a, b func(*world)) func(*world) { return func(w *world) { a(w); b(w) } }
+	sshuttle := reply(Answer, "address node kubelet closedPort")
+	forcedDNS := both(udp(53), reply(Answer, "address closedPort"))
 	for _, c := range []struct {
 		name             string
 		pods             int
@@ -148,6 +174,7 @@ func TestVerdicts(t *testing.T) {
 		{"one route between pods", 3, "node1>pod2", "", nil, Failed, PartPodNetwork, "through node1 "},
 		{"policy", 3, ">pod", "", nil, Failed, PartPodAccess, "NetworkPolicy"},
 		{"loopback", 3, "", ">pod", nil, Failed, PartPodAccess, "loopback"},
+		{"a server without IPv6", 3, "", ">pod", onlyIPv6, Failed, PartPodAccess, `on "::"`},
 		{"loopback in one pod", 3, "", ">pod1", nil, Failed, PartPodAccess, "loopback"},
 		{"wrong targetPort", 3, "", "pod >pod", nil, Failed, PartApplication, "port 8080"},
 		{"one dead server", 3, "", "pod1", nil, Failed, PartApplication, "closed in pod1"},
@@ -164,6 +191,20 @@ func TestVerdicts(t *testing.T) {
 		{"DNS", 3, "", "", udp(53), Passed, "", "53/UDP"},
 		{"other UDP", 3, "", "", udp(123), NoVerdict, "", "only TCP and DNS"},
 		{"machine without IPv6", 3, "2001:db8::1", "", dualStack, Passed, "", "not tried: 80/TCP over IPv6"},
+		{"import filter", 3, "address", "", overBGP, Failed, PartAddress, "import filter"},
+		{"stateful firewall", 3, "", "", reply(Stall, "address"), Failed, PartAddress, "stateful"},
+		{"stateful firewall for all", 3, "", "pod", reply(Stall, "address node"), Failed, PartAddress, "stateful"},
+		{"a node stalls", 3, "", "", reply(Stall, "node2"), Failed, PartNode, "node2"},
+		{"sshuttle", 3, "", "", sshuttle, NoVerdict, "", "port 4 of 192.0.2.200 should be closed"},
+		{"sshuttle and refusing pods", 3, "", "pod", sshuttle, NoVerdict, "", "no pod accepts"},
+		{"sshuttle and one dead server", 3, "", "pod1", sshuttle, Failed, PartApplication, "pod1"},
+		{"a proxy for the port", 3, "", "pod node", nil, NoVerdict, "", "the nodes refuse"},
+		{"refusing node ports", 3, "", "node", nil, Passed, "", ""},
+		{"redirected DNS", 3, "", "", forcedDNS, NoVerdict, "", "port 53 of 192.0.2.1"},
+		{"redirected DNS and refusing nodes", 3, "", "node", forcedDNS, Failed, "", "no node passes"},
+		{"DNS is redirected only for the address", 3, "", "node", udp(53), NoVerdict, "", "redirects DNS"},
+		{"DNS on the link", 3, "", "", both(forcedDNS, onLink), Passed, "", ""},
+		{"outside, server on the pod's address", 3, "address node kubelet", "pod", nil, NoVerdict, "", "loopback"},
 		{"answers despite a problem", 3, "", "", known, Failed, "", "another machine"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -194,6 +235,9 @@ func TestLateAnswersFailOnlyIfTheyRepeat(t *testing.T) {
 				if target.Kind == Address && round <= lateRounds {
 					target.Record(LateAnswer)
 				}
+				if target.Kind == ClosedPort {
+					target.Record(Silence)
+				}
 				for target.Wanted > 0 {
 					target.Record(Answer)
 				}
@@ -210,6 +254,42 @@ func TestASinglePodGetsOneConnectionOnEachWay(t *testing.T) {
 	w.test()
 	if w.connections != 5 {
 		t.Errorf("got %d connections, want 5", w.connections)
+	}
+}
+
+// A silent node is to blame only if four of its connections must have gone to its own pods.
+// Otherwise, they may all have been lost in the pod network.
+func TestASilentNodeIsBlamedOnlyAfterSeveralConnectionsToItsOwnPod(t *testing.T) {
+	for pods, want := range map[int]Part{3: PartNode, 4: PartPodNetwork} {
+		w := newWorld(4, pods)
+		w.broken["node1"] = Silence
+		w.broken["node2>pod0"] = Silence
+		r := Test(w.Input, func(targets []*Target) {
+			for _, target := range targets {
+				for target.Wanted > 0 && target.Tried < maxConnections {
+					target.Record(w.reply(target))
+				}
+			}
+		})
+		if r.Part != want {
+			t.Errorf("%d connections to %d pods: got %q, want the part %s", maxConnections, pods, r.Verdict, want)
+		}
+	}
+}
+
+func TestAWatchPrefersAServerThatDoesNotGreet(t *testing.T) {
+	address := netip.MustParseAddr("192.0.2.200")
+	port := func(port uint16, greets bool) *Target {
+		return &Target{Kind: Address, Address: address, Port: port, Answered: 1, Greets: greets}
+	}
+	for want, targets := range map[uint16][]*Target{
+		80:   {port(2022, true), port(80, false), port(443, false), port(25, true)},
+		2022: {port(2022, true), port(25, true)},
+	} {
+		got := Result{Targets: targets}.Watchable()
+		if len(got) != 1 || got[0].Port != want {
+			t.Errorf("got %+v, want port %d", got, want)
+		}
 	}
 }
 

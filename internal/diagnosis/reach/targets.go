@@ -20,17 +20,20 @@ const (
 
 	defaultKubeletPort = 10250
 	dnsPort            = 53
+	unassignedPort     = 4
 )
 
 // Kind says what a target is.
 type Kind string
 
-// The kinds of targets. A kubelet only shows whether this machine reaches a node at all.
+// The kinds of targets. A kubelet only shows whether this machine reaches a node at all. A closed
+// port shows whether something on the way answers in place of the cluster.
 const (
-	Address Kind = "address"
-	Node    Kind = "node"
-	Pod     Kind = "pod"
-	Kubelet Kind = "kubelet"
+	Address    Kind = "address"
+	Node       Kind = "node"
+	Pod        Kind = "pod"
+	Kubelet    Kind = "kubelet"
+	ClosedPort Kind = "closedPort"
 )
 
 // Target is something to connect to, with the results so far.
@@ -49,6 +52,10 @@ type Target struct {
 	Refused  int `json:"refused,omitempty"`
 	// Late counts the answers that came only after a packet was sent again.
 	Late int `json:"late,omitempty"`
+	// Stalled counts the connections whose packets were lost after the handshake.
+	Stalled int `json:"stalled,omitempty"`
+	// Greets means that the server speaks first, as those do that expect a login.
+	Greets bool `json:"-"`
 	// NotTried says why the target has no result.
 	NotTried string `json:"notTried,omitempty"`
 
@@ -62,6 +69,7 @@ type Reply int
 const (
 	Silence Reply = iota
 	Refusal
+	Stall // the handshake succeeded, and nothing after it
 	LateAnswer
 	Answer
 )
@@ -73,6 +81,8 @@ func (t *Target) Record(r Reply) {
 	switch r {
 	case Answer:
 		t.Answered++
+	case Stall:
+		t.Stalled++
 	case LateAnswer:
 		t.Late++
 		if !t.lateFails {
@@ -85,19 +95,21 @@ func (t *Target) Record(r Reply) {
 
 // Skip drops the results of a target, and gives the reason. An earlier reason stays.
 func (t *Target) Skip(why string) {
-	t.Tried, t.Answered, t.Refused, t.Late = 0, 0, 0, 0
+	t.Tried, t.Answered, t.Refused, t.Late, t.Stalled = 0, 0, 0, 0, 0
 	t.NotTried = cmp.Or(t.NotTried, why)
 }
 
 // path is the way of clients to one port of a Service, in one IP family.
 type path struct {
-	name                             string
+	name, family                     string
 	addresses, nodes, pods, kubelets []*Target
+	closedPorts                      []*Target
 	endpoints                        endpoints
 	announcers                       []lb.NodeName
 	isLocal                          bool // externalTrafficPolicy is Local
 	isOnLink                         bool // an address is in a network of this machine
-	mayBeRedirected                  bool // a router leads to an address, from a network of this machine and the nodes
+	isRouted                         bool // a router has learned an address over BGP
+	isBesideNodes                    bool // this machine and a node share a network
 	isFiltered                       bool // the source ranges exclude this machine
 }
 
@@ -110,7 +122,7 @@ func (in Input) paths() (out []*path, leftOut []string) {
 		for _, addresses := range families {
 			family := lb.FamilyOf(addresses[0])
 			p := &path{
-				name: fmt.Sprintf("%d/%s", port.Port, port.Protocol), pods: pods,
+				name: fmt.Sprintf("%d/%s", port.Port, port.Protocol), family: family, pods: pods,
 				endpoints: in.endpointsOf(port, family),
 				isLocal:   in.Service.Spec.ExternalTrafficPolicy == corev1.ServiceExternalTrafficPolicyLocal,
 			}
@@ -118,7 +130,8 @@ func (in Input) paths() (out []*path, leftOut []string) {
 				p.name += " over " + family
 			}
 			p.addAddresses(in, port, sample(addresses, "addresses", &leftOut))
-			p.addNodes(in, port, family, sample(in.nodesFor(p), "nodes", &leftOut))
+			p.addNodes(in, port, sample(in.nodesFor(p), "nodes", &leftOut))
+			p.addClosedPorts(in)
 			out = append(out, p)
 		}
 	}
@@ -164,6 +177,9 @@ func (p *path) addAddresses(in Input, port corev1.ServicePort, addresses []netip
 	ways := p.endpoints.count
 	for _, a := range in.Why.Addresses {
 		ways = max(ways, len(a.BGP))
+		if slices.Contains(addresses, a.Address) && (len(a.BGP) > 0 || a.External) {
+			p.isRouted = true
+		}
 	}
 	for _, a := range addresses {
 		t := newTarget(Address, a.String(), port)
@@ -174,22 +190,31 @@ func (p *path) addAddresses(in Input, port corev1.ServicePort, addresses []netip
 		if slices.ContainsFunc(in.Own, func(own netip.Prefix) bool { return own.Contains(a) }) {
 			p.isOnLink = true
 		}
-		if in.isRoutedFromBesideNodes(a) {
-			p.mayBeRedirected = true
-		}
 	}
+	p.isBesideNodes = slices.ContainsFunc(in.Own, func(own netip.Prefix) bool {
+		hasNode := func(n lb.Node) bool { return slices.ContainsFunc(n.Addresses, own.Contains) }
+		return lb.FamilyOf(own.Addr()) == p.family && slices.ContainsFunc(in.Cluster.Objects.Nodes, hasNode)
+	})
 }
 
-// isRoutedFromBesideNodes reports whether a router could redirect this machine to a node for an
-// address: only within one network (RFC 1812, section 5.2.7.2).
-func (in Input) isRoutedFromBesideNodes(address netip.Addr) bool {
-	isRouted := slices.ContainsFunc(in.Why.Addresses, func(a diagnosis.Address) bool {
-		return a.Address == address && (len(a.BGP) > 0 || a.External)
-	})
-	return isRouted && slices.ContainsFunc(in.Own, func(own netip.Prefix) bool {
-		hasNode := func(n lb.Node) bool { return slices.ContainsFunc(n.Addresses, own.Contains) }
-		return own.Addr().Is4() == address.Is4() && slices.ContainsFunc(in.Cluster.Objects.Nodes, hasNode)
-	})
+// addClosedPorts adds targets that do not all answer, unless something on the way answers for them.
+// A VPN such as sshuttle accepts TCP on all ports. A router redirects port 53 of all addresses.
+func (p *path) addClosedPorts(in Input) {
+	address := p.addresses[0]
+	add := func(a netip.Addr, port uint16) {
+		t := &Target{Kind: ClosedPort, Address: a, Port: port, Protocol: address.Protocol, Wanted: 1}
+		p.closedPorts = append(p.closedPorts, t)
+	}
+	isOfNode := in.Cluster.NodeIPs[address.Address] != ""
+	switch {
+	case address.NotTried != "":
+	case address.Port == dnsPort && !p.isOnLink && !isOfNode:
+		for _, node := range p.kubelets {
+			add(node.Address, dnsPort)
+		}
+	case address.Protocol == corev1.ProtocolTCP:
+		add(address.Address, unassignedPort)
+	}
 }
 
 // nodesFor returns all nodes, those first that say most about clients.
@@ -233,7 +258,7 @@ func (in Input) whyNoClients(p *path, n lb.Node) string {
 	return ""
 }
 
-func (p *path) addNodes(in Input, port corev1.ServicePort, family string, nodes []lb.Node) {
+func (p *path) addNodes(in Input, port corev1.ServicePort, nodes []lb.Node) {
 	if in.Cluster.Lacks("Node") {
 		t := newTarget(Node, "all", port)
 		t.Skip("you may not list Nodes")
@@ -246,9 +271,9 @@ func (p *path) addNodes(in Input, port corev1.ServicePort, family string, nodes 
 		t := newTarget(Node, string(n.Name), port)
 		p.nodes = append(p.nodes, t)
 		addresses := slices.Concat(n.Addresses, n.ExternalAddresses)
-		i := slices.IndexFunc(addresses, func(a netip.Addr) bool { return lb.FamilyOf(a) == family })
+		i := slices.IndexFunc(addresses, func(a netip.Addr) bool { return lb.FamilyOf(a) == p.family })
 		if i < 0 {
-			t.Skip("the Node has no " + family + " address")
+			t.Skip("the Node has no " + p.family + " address")
 			continue
 		}
 		t.Address = addresses[i]

@@ -38,7 +38,9 @@ func fails(t *Target) bool            { return t.Answered < t.Tried }
 func answersSometimes(t *Target) bool { return answers(t) && fails(t) }
 func neverAnswers(t *Target) bool     { return wasTried(t) && !answers(t) }
 func losesPackets(t *Target) bool     { return t.Answered+t.Refused < t.Tried }
-func replies(t *Target) bool          { return t.Answered+t.Refused > 0 }
+func refuses(t *Target) bool          { return t.Refused > 0 }
+func stalls(t *Target) bool           { return t.Stalled > 0 }
+func replies(t *Target) bool          { return answers(t) || refuses(t) || stalls(t) }
 
 func namesOf(all []*Target, matches func(*Target) bool) (out []string) {
 	for _, t := range all {
@@ -70,6 +72,17 @@ func (p *path) dropMisleadingResults(in Input) {
 			p.isFiltered = true
 		}
 	}
+	if p.isIntercepted() {
+		for _, t := range p.addresses {
+			if !fails(t) {
+				t.Skip("a closed port answers, too")
+			}
+		}
+		return
+	}
+	if p.onlyAddressesAnswer() {
+		return
+	}
 	// An address that answers proves that a node forwards, whatever its node port does.
 	if slices.ContainsFunc(p.addresses, answers) && !slices.ContainsFunc(p.nodes, answers) {
 		skipAll(p.nodes, "no node port is open to this machine")
@@ -78,6 +91,18 @@ func (p *path) dropMisleadingResults(in Input) {
 	if slices.ContainsFunc(overNetwork, answers) && !slices.ContainsFunc(p.pods, answers) {
 		skipAll(p.pods, "the server does not listen on loopback, as a port-forward needs")
 	}
+}
+
+// isIntercepted reports whether something on the way answers, so that answers prove nothing.
+func (p *path) isIntercepted() bool {
+	return len(p.closedPorts) > 0 && !slices.ContainsFunc(p.closedPorts, fails)
+}
+
+// onlyAddressesAnswer reports whether the nodes contradict the addresses, and no pod supports them.
+func (p *path) onlyAddressesAnswer() bool {
+	addressesAnswer := slices.ContainsFunc(p.addresses, answers) && !slices.ContainsFunc(p.addresses, fails)
+	othersAnswer := slices.ContainsFunc(slices.Concat(p.nodes, p.pods), answers)
+	return addressesAnswer && !othersAnswer && slices.ContainsFunc(p.nodes, refuses)
 }
 
 // excludes follows kube-proxy, which applies only the ranges of the client's IP family.
@@ -100,35 +125,58 @@ func (p *path) failure(part Part, text, remedy string) finding {
 	return finding{p.name, Failed, part, text, remedy}
 }
 
+func (p *path) noVerdict(text, remedy string) finding {
+	return finding{p.name, NoVerdict, "", text, remedy}
+}
+
 // judge begins at the pods, because a part also fails when one behind it does.
 func (p *path) judge() finding {
+	const avoidInterception = "A VPN such as sshuttle, a proxy, or a router that redirects DNS " +
+		"may answer in place of the Service. Test without it, or from the nodes' network."
 	reachesNodes := slices.ContainsFunc(slices.Concat(p.nodes, p.kubelets), replies)
+	isInside := reachesNodes || p.isOnLink || slices.ContainsFunc(p.addresses, replies)
+	clientsFail := isInside && slices.ContainsFunc(slices.Concat(p.addresses, p.nodes), fails)
 	switch {
 	case p.endpoints.areKnown && p.endpoints.count == 0:
 		return p.failure(PartApplication, "no ready pod matches its selector and this port",
 			"Check that the pods are Ready, and that the Service's selector and targetPort match them.")
+	case slices.ContainsFunc(p.addresses, stalls):
+		text := "connections to " + lb.JoinNames(namesOf(p.addresses, stalls)) + " open, and then hang"
+		return p.failure(PartAddress, text, "Look for a stateful firewall that the requests pass, "+
+			`but the replies do not: see "Stateful firewalls" in the documentation of routers.`)
+	case p.onlyAddressesAnswer():
+		return p.noVerdict("the address answers, but the nodes refuse connections",
+			"Check the Service's targetPort and the application. "+avoidInterception)
 	case slices.ContainsFunc(p.pods, fails):
-		return p.judgePods()
+		return p.judgePods(clientsFail)
 	case slices.ContainsFunc(p.nodes, fails) && reachesNodes:
 		return p.judgeNodes()
 	case slices.ContainsFunc(p.addresses, fails):
-		return p.judgeAddresses(reachesNodes)
+		return p.judgeAddresses(isInside)
 	case p.isFiltered:
-		return finding{
-			p.name, NoVerdict, "", "its loadBalancerSourceRanges exclude this machine",
-			"Add this machine to the ranges, or run the test on a machine that they permit.",
-		}
+		return p.noVerdict("its loadBalancerSourceRanges exclude this machine",
+			"Add this machine to the ranges, or run the test on a machine that they permit.")
+	case p.isIntercepted():
+		closed := p.closedPorts[0]
+		text := fmt.Sprintf("port %d of %s should be closed, but answers", closed.Port, closed.Address)
+		return p.noVerdict(text, avoidInterception)
 	case !slices.ContainsFunc(p.addresses, wasTried):
 		return finding{path: p.name, outcome: skipped, text: p.addresses[0].NotTried}
 	}
 	return finding{path: p.name, outcome: Passed}
 }
 
-func (p *path) judgePods() finding {
+// judgePods needs a second sign if all pods refuse, because a port-forward connects to loopback.
+func (p *path) judgePods(clientsFail bool) finding {
 	port := p.pods[slices.IndexFunc(p.pods, fails)].Port
 	if !slices.ContainsFunc(p.pods, answers) {
-		return p.failure(PartApplication, fmt.Sprintf("no pod accepts connections on port %d", port),
-			"Compare the Service's targetPort with the port on which the application listens.")
+		text := fmt.Sprintf("no pod accepts connections on port %d", port)
+		remedy := "Compare the Service's targetPort with the port on which the application listens."
+		if clientsFail {
+			return p.failure(PartApplication, text, remedy)
+		}
+		return p.noVerdict(text+" from a port-forward, which connects to loopback", remedy+
+			" If it listens only on its pod's address, test from the clients' network, without a VPN.")
 	}
 	text := fmt.Sprintf("port %d is closed in %s", port, lb.JoinNames(namesOf(p.pods, fails)))
 	return p.failure(PartApplication, text,
@@ -199,35 +247,36 @@ func (p *path) podAccess(text string, isRefused bool) finding {
 	}
 	remedy := "Look for a NetworkPolicy that drops the connections, and then at the nodes' firewall."
 	if isRefused {
-		remedy = "Check that the server listens on all addresses, not only on loopback. " +
+		wildcard := `"0.0.0.0"`
+		if p.addresses[0].Address.Is6() {
+			wildcard = `"::" ("0.0.0.0" covers only IPv4)`
+		}
+		remedy = "Check that the server listens on " + wildcard + ", not only on loopback. " +
 			"Then look at NetworkPolicies, the nodes' firewall and kube-proxy."
 	}
 	return p.failure(PartPodAccess, text+", although the pods answer a port-forward", remedy)
 }
 
-func (p *path) judgeAddresses(reachesNodes bool) finding {
+func (p *path) judgeAddresses(isInside bool) finding {
 	failing := lb.JoinNames(namesOf(p.addresses, fails))
 	text := "connections to " + failing + " fail"
 	if slices.ContainsFunc(p.addresses, answersSometimes) {
 		text = "some " + text
 	}
-	isInside := reachesNodes || p.isOnLink || slices.ContainsFunc(p.addresses, replies)
 	switch {
 	case !isInside:
-		return finding{
-			p.name, NoVerdict, "", "nothing answers, so this machine may be outside the nodes' network",
-			"Run the test on a machine in the network of the clients.",
-		}
+		return p.noVerdict("nothing answers, so this machine may be outside the nodes' network",
+			"Run the test on a machine in the network of the clients.")
 	case !slices.ContainsFunc(p.nodes, answers):
 		return p.failure("", text+", and no node port shows where",
-			"Check ARP or the route for the address, then the nodes' firewall and NetworkPolicies."+p.redirectAdvice())
+			"Check ARP or the route for the address, then the nodes' firewall and NetworkPolicies."+p.routerAdvice())
 	}
 	remedy := "Check the router's route to the address, and filters between this machine and the nodes."
 	if p.isOnLink {
 		remedy = `Check who answers ARP or NDP, with "kubectl herald doctor --from-lan". ` +
 			"Then look for a filter in front of the nodes."
 	}
-	remedy += p.redirectAdvice()
+	remedy += p.routerAdvice()
 	if len(p.announcers) > 0 {
 		remedy += fmt.Sprintf(" The firewall of %s must also permit port %d, not only the node port.",
 			lb.JoinNames(p.announcers), p.addresses[0].Port)
@@ -235,11 +284,15 @@ func (p *path) judgeAddresses(reachesNodes bool) finding {
 	return p.failure(PartAddress, "the nodes answer, but "+text, remedy)
 }
 
-// redirectAdvice returns a sentence to append to a remedy, or "".
-func (p *path) redirectAdvice() string {
-	if !p.mayBeRedirected || p.isOnLink {
+// routerAdvice returns sentences to append to a remedy, or "".
+func (p *path) routerAdvice() string {
+	if !p.isRouted || p.isOnLink {
 		return ""
 	}
-	return " This machine is in the nodes' network, so an ICMP redirect may still lead it to a former node: " +
-		`"ip route get ADDRESS" shows that. Turn off redirects on the router.`
+	advice := " If the router lacks the route, check its import filter."
+	if p.isBesideNodes { // routers redirect only within one network (RFC 1812, section 5.2.7.2)
+		advice += " This machine is in the nodes' network, so an ICMP redirect may still lead it to a former node: " +
+			`"ip route get ADDRESS" shows that. Turn off redirects on the router.`
+	}
+	return advice
 }
