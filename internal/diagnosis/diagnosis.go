@@ -34,7 +34,8 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// Diagnosis holds a Cluster and the decisions that Herald's code computes for it. It is not safe for concurrent use.
+// Diagnosis holds a Cluster and the decisions that Herald's code computes for it. Other packages
+// only read its fields. It is not safe for concurrent use.
 type Diagnosis struct {
 	Cluster
 	// complete means that the user may read the whole configuration. Otherwise, Herald's real decisions may differ from the computed ones.
@@ -72,9 +73,7 @@ func NewPlanned(c Cluster) *Diagnosis { return newDiagnosis(c, nil) }
 // newDiagnosis is like New. Peers count as invalid if these sessions say so.
 func newDiagnosis(c Cluster, sessions []v1beta1.BGPSessionStateStatus) *Diagnosis {
 	objects := c.Objects.WithPlaceholderSecrets()
-	recorded := make([]lb.Service, len(c.Services))
-	for i, s := range c.Services {
-		recorded[i] = s.Service
+	for _, s := range c.Services {
 		for _, pool := range s.RecordedPools() {
 			objects.RecordedPools = append(objects.RecordedPools, string(pool))
 		}
@@ -82,14 +81,6 @@ func newDiagnosis(c Cluster, sessions []v1beta1.BGPSessionStateStatus) *Diagnosi
 	var keeper config.Keeper
 	configuration, problems := keeper.Parse(objects)
 	configuration = objects.WithUnused(configuration, problems, sessions)
-
-	allocator := ipam.NewAllocator()
-	allocator.RestoreQuarantine(config.Quarantine(c.Objects.Pools))
-	allocator.SetPools(configuration.Pools, configuration.PoolsIncomplete)
-	allocator.Restore(recorded)
-	for _, s := range c.Unhandled {
-		allocator.Avoid(s.Service)
-	}
 
 	view := plan.NewView(configuration, c.Objects.Nodes, c.States)
 	view.Speakers = readySpeakers(c)
@@ -99,11 +90,38 @@ func newDiagnosis(c Cluster, sessions []v1beta1.BGPSessionStateStatus) *Diagnosi
 	view = nodes.AddTo(view)
 	d := &Diagnosis{
 		Cluster: c, complete: !c.Lacks(append(config.Kinds(), "Node", "Namespace")...), problems: problems,
-		View: view, Planner: plan.New(view), allocator: allocator, oldConditions: c.hasOldConditions(),
+		View: view, Planner: plan.New(view), allocator: c.restoredAllocator(configuration), oldConditions: c.hasOldConditions(),
 		Survey: nodes, failures: recordedFailures(c.Failures, c.Events),
 	}
 	d.known = d.forVerdicts()
 	return d
+}
+
+// Assuming returns a new Diagnosis of the same cluster, in which the Services and the peers are these.
+func (d *Diagnosis) Assuming(services []Service, peers []lb.Peer) *Diagnosis {
+	out := *d
+	out.Services = services
+	out.View.Config.Peers = peers
+	out.Planner = plan.New(out.View)
+	out.allocator = out.restoredAllocator(out.View.Config)
+	out.known = out.forVerdicts()
+	return &out
+}
+
+// restoredAllocator returns an allocator in the state in which a new leader would start.
+func (c Cluster) restoredAllocator(configuration lb.Config) *ipam.Allocator {
+	recorded := make([]lb.Service, len(c.Services))
+	for i, s := range c.Services {
+		recorded[i] = s.Service
+	}
+	allocator := ipam.NewAllocator()
+	allocator.RestoreQuarantine(config.Quarantine(c.Objects.Pools))
+	allocator.SetPools(configuration.Pools, configuration.PoolsIncomplete)
+	allocator.Restore(recorded)
+	for _, s := range c.Unhandled {
+		allocator.Avoid(s.Service)
+	}
+	return allocator
 }
 
 // readySpeakers returns the Ready nodes with a Ready speaker, sorted. It returns nil if the user cannot read Pods.

@@ -33,31 +33,33 @@ type owner struct {
 
 // settle runs the decision code of the controller and the speakers for all Services.
 func settle(a *ipam.Allocator, c diagnosis.Cluster) settled {
-	out := settled{Diagnosis: diagnosis.NewPlanned(c)}
-	out.Services, out.refusals = assign(out.Diagnosis, a, c.Services)
-	out.findHomes()
-	services := out.WithEndpoints()
-	out.found = foundSessions(out.Diagnosis)
-	if len(out.found) > 0 {
-		out.View.Config.Peers = withoutUnopened(out.View.Config.Peers, out.found)
-		out.Planner = plan.New(out.View)
+	planned := diagnosis.NewPlanned(c)
+	assigned, refusals := assign(planned, a, c.Services)
+	findHomes(planned, assigned)
+	found := foundSessions(planned)
+	peers := planned.View.Config.Peers
+	if len(found) > 0 {
+		peers = withoutUnopened(peers, found)
 	}
+
+	out := settled{Diagnosis: planned.Assuming(assigned, peers), refusals: refusals, found: found}
+	services := out.WithEndpoints()
 	out.owners = electOwners(out.View, services)
 	out.routes, out.advertised = diagnosis.ComputeRoutes(out.View, services)
 	return out
 }
 
-// findHomes gives the Services the homes that the controller would record.
-func (s settled) findHomes() {
-	services := s.WithEndpoints()
+// findHomes gives the assigned Services the homes that the controller would record.
+func findHomes(d *diagnosis.Diagnosis, assigned []diagnosis.Service) {
+	services := diagnosis.Cluster{Services: assigned, Endpoints: d.Endpoints}.WithEndpoints()
 	index := plan.NewAddressIndex()
 	position := map[lb.ServiceKey]int{}
-	for i, svc := range s.Services {
+	for i, svc := range assigned {
 		index.Set(svc.Key, svc.Addresses)
 		position[svc.Key] = i
 	}
-	isAway := func(node lb.NodeName) bool { return !s.Ready[node] || s.Survey.Dead[node] || !s.Planner.HasNode(node) }
-	for i, svc := range s.Services {
+	isAway := func(node lb.NodeName) bool { return !d.Ready[node] || d.Survey.Dead[node] || !d.Planner.HasNode(node) }
+	for i, svc := range assigned {
 		if !plan.NeedsHomes(svc.Service) {
 			continue
 		}
@@ -66,8 +68,8 @@ func (s settled) findHomes() {
 		for j, key := range keys {
 			group[j] = services[position[key]]
 		}
-		services[i].Service.Homes = s.Planner.Homes(group, slices.Index(keys, svc.Key), isAway)
-		s.Services[i].Homes = services[i].Service.Homes
+		services[i].Service.Homes = d.Planner.Homes(group, slices.Index(keys, svc.Key), isAway)
+		assigned[i].Homes = services[i].Service.Homes
 	}
 }
 
