@@ -10,10 +10,10 @@ import (
 )
 
 // checkAPIAddresses returns no check if Herald provides no address for the API server.
-func checkAPIAddresses(c diagnosis.Cluster) []Check {
+func checkAPIAddresses(c diagnosis.Cluster) Check {
 	addresses, problems := c.APIAddresses()
 	if len(addresses) == 0 {
-		return nil
+		return Check{}
 	}
 	check := Check{Name: "The address of the API server can fail over", Problems: problems}
 	for _, s := range c.Services {
@@ -29,7 +29,7 @@ func checkAPIAddresses(c diagnosis.Cluster) []Check {
 	if len(check.Problems) == 0 && slices.ContainsFunc(addresses, func(a diagnosis.APIAddress) bool { return a.Unknown }) {
 		check.Skipped = "could not read pods/proxy"
 	}
-	return []Check{check}
+	return check
 }
 
 // takenMemberPorts reports the ports of members that a Service has on their nodes. A pool reserves these ports, unless it allows them by name.

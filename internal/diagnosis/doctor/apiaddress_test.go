@@ -23,7 +23,7 @@ func TestProblemsThatCanLockOutTheClientsOfTheAPIServer(t *testing.T) {
 		}},
 	}
 	c.Objects.Nodes, c.Objects.APIMemberNodes, c.Objects.APIMemberPorts = []lb.Node{{Name: "a", Addresses: node}}, []lb.NodeName{"a"}, ports
-	got := checkAPIAddresses(c)[0].Problems
+	got := checkAPIAddresses(c).Problems
 	want := []string{"node a leaves this address to the machine 02:00:00:00:00:01", "default/here has port TCP/8443"}
 	if len(got) != len(want) || !strings.Contains(got[0].Message, want[0]) || !strings.Contains(got[1].Message, want[1]) {
 		t.Errorf("got %+v, want problems with %q", got, want)

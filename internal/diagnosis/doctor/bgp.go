@@ -10,15 +10,15 @@ import (
 )
 
 // checkFound returns no check unless a peer depends on what the nodes find.
-func checkFound(d *diagnosis.Diagnosis) []Check {
+func checkFound(d *diagnosis.Diagnosis) Check {
 	if !slices.ContainsFunc(d.View.Config.Peers, diagnosis.DependsOnNode) {
-		return nil
+		return Check{}
 	}
 	lacking := slices.DeleteFunc(d.BGPSessions().Sessions, func(s diagnosis.Session) bool {
 		return s.Problem == nil || s.Problem.Reason != string(lb.NoGateway) && s.Problem.Reason != string(lb.InvalidNodeASN)
 	})
 	check := Check{Name: "Nodes find their BGP routers and AS numbers", Problems: diagnosis.SessionProblems(lacking)}
-	return []Check{needs(d, check, "BGPSessionState", "Node")}
+	return needs(d, check, "BGPSessionState", "Node")
 }
 
 // checkOtherSpeakers fails if a speaker has found another program's session with its router.

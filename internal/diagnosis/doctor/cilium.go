@@ -27,22 +27,35 @@ type cilium struct {
 	versions []*version.Version
 }
 
-// checkCilium returns one check if Cilium replaces kube-proxy. It never fails: images and settings
-// only give hints.
-func checkCilium(d *diagnosis.Diagnosis, s Surroundings) (_ []Check, hints []diagnosis.Problem) {
+// ciliumProxy returns Cilium's settings if it replaces kube-proxy.
+func ciliumProxy(s Surroundings) (c cilium, isProxy bool) {
 	if s.CiliumConfiguration == nil {
-		return nil, nil
+		return cilium{}, false
 	}
-	c := cilium{settings: s.CiliumConfiguration.Data, versions: ciliumVersions(s.Pods)}
-	if mode := c.settings["kube-proxy-replacement"]; mode != "true" && mode != "strict" {
-		return nil, nil
+	c = cilium{settings: s.CiliumConfiguration.Data, versions: ciliumVersions(s.Pods)}
+	mode := c.settings["kube-proxy-replacement"]
+	return c, mode == "true" || mode == "strict"
+}
+
+// checkCilium applies if Cilium replaces kube-proxy. It never fails: images and settings only give hints.
+func checkCilium(d *diagnosis.Diagnosis, s Surroundings) Check {
+	c, isProxy := ciliumProxy(s)
+	if !isProxy {
+		return Check{}
 	}
-	hints = slices.Concat(nodePortsAtRisk(d, c), sameNodeIgnored(d, c))
 	out := Check{Name: "Cilium supports the settings of pools and Services"}
 	if len(c.versions) == 0 {
 		out.Skipped = "could not find the version of Cilium's agents"
 	}
-	return []Check{needs(d, out.inDoubt(hints), "IPAddressPool", "Service")}, hints
+	return needs(d, out.inDoubt(ciliumHints(d, s)), "IPAddressPool", "Service")
+}
+
+func ciliumHints(d *diagnosis.Diagnosis, s Surroundings) []diagnosis.Problem {
+	c, isProxy := ciliumProxy(s)
+	if !isProxy {
+		return nil
+	}
+	return slices.Concat(nodePortsAtRisk(d, c), sameNodeIgnored(d, c))
 }
 
 func ciliumVersions(pods []corev1.Pod) []*version.Version {

@@ -71,9 +71,9 @@ func freeEnds(r lb.Range, used []netip.Addr, network netip.Prefix) []netip.Addr 
 }
 
 // checkDHCP returns no check if DHCP was not asked.
-func checkDHCP(pools []lb.Pool, dhcp *DHCP) []Check {
+func checkDHCP(pools []lb.Pool, dhcp *DHCP) Check {
 	if dhcp == nil {
-		return nil
+		return Check{}
 	}
 	out := Check{Name: "A sample of DHCP offers is outside the pools"}
 	offered := slices.SortedFunc(maps.Keys(dhcp.Offers), netip.Addr.Compare)
@@ -97,5 +97,5 @@ func checkDHCP(pools []lb.Pool, dhcp *DHCP) []Check {
 	case len(offered) == 0:
 		out.Skipped = "no offer came, which proves nothing: see the DHCP range in your router"
 	}
-	return []Check{out}
+	return out
 }

@@ -61,7 +61,7 @@ func TestOnlyAnOfferInAPoolIsAProblem(t *testing.T) {
 		"outside, then an error": {DHCP{offer("10.0.0.199"), down}, 0, true},
 		"inside, then an error":  {DHCP{offer("10.0.0.222"), down}, 1, false},
 	} {
-		got := checkDHCP(poolWithRanges(t, "10.0.0.200-10.0.0.250"), &c.dhcp)[0]
+		got := checkDHCP(poolWithRanges(t, "10.0.0.200-10.0.0.250"), &c.dhcp)
 		if len(got.Problems) != c.problems || (got.Skipped != "") != c.skipped {
 			t.Errorf("%s: got %+v", name, got)
 		}

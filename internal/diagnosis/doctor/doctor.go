@@ -1,7 +1,7 @@
 // Package doctor holds the checks of "kubectl herald doctor": is Herald installed correctly, and
 // does something in the cluster get in its way?
 //
-// [Examine] lists the checks in the order in which users see them. Each is a function of a
+// checks.go lists the checks in the order in which users see them. Each is a function of a
 // [diagnosis.Diagnosis] and the [Surroundings], in the file of its topic. A check fails only with
 // evidence, and is skipped if its input is missing. Scripts match the names of the checks.
 //
@@ -19,7 +19,6 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 
-	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/lb"
 )
@@ -73,62 +72,18 @@ type Check struct {
 
 // Examine runs the checks of "kubectl herald doctor". Most of them look for problems outside of Herald's configuration.
 func Examine(d *diagnosis.Diagnosis, s Surroundings) Checkup {
-	problems, notes := d.Problems(), d.Notes()
-	pods := Check{Name: "Herald's pods are Ready and run the same version", Problems: problems.Pods}
-	objects := Check{Name: "Configuration objects are valid", Problems: problems.Configuration}
-	allowed := Check{Name: "Nodes are allowed to announce addresses", Problems: problems.ExcludedNodes}
-	versions := mixedVersions(d.Cluster)
-	if len(pods.Problems) == 0 && len(versions) > 0 {
-		pods.Skipped = "an update may be under way: see the hints"
-	}
-	ciliumChecks, ciliumHints := checkCilium(d, s)
-	rivals := otherProgramHints(d.Namespace, s.Pods, s.CiliumConfiguration)
-	configuration := append(config.Kinds(), "Node", "Namespace")
-	gossip := checkReports(d, "Speakers reach each other on the gossip port", lb.SpeakersUnreachable, lb.StatusContested)
-	if len(gossip.Problems) == 0 && d.LacksGossip() {
-		gossip.Skipped = "gossip is off"
-	}
-	out := Checkup{Unreadable: d.Unreadable, Checks: []Check{
-		checkCRDs(d.Cluster, s.PoolCRD),
-		needs(d, checkPermissions(d.Cluster, s.Denied), "Pod"),
-		checkPolicies(d.Cluster, s.Policies),
-		needs(d, pods, "Pod"),
-		gossip,
-		checkReports(d, "Nodes are connected to their networks", lb.NoUsableLink, lb.NetworksLost, lb.TooManyNetworks),
-		checkReports(d, "Kernel settings of the nodes allow the traffic", lb.NodeMisconfigured),
-	}}
-	signs, hints := checkSigns(d, problems.Nodes, slices.Concat(notes.Nodes, notes.PodNetwork))
-	out.Checks = append(out.Checks, signs...)
-	out.Checks = append(out.Checks,
-		checkStrictARP(d),
-		needs(d, objects, configuration...),
-		needs(d, checkOverlaps(d), "IPAddressPool", "Node"),
-		checkWebhook(d.Cluster, s),
-		needs(d, allowed, configuration...),
-		checkRivals(d, problems.Rivals, rivals),
-		checkOtherSpeakers(d),
-		checkClocks(s.Heartbeats),
-		needs(d, checkLAN(d, s), "Service", "Node", "ServiceL2Status"),
-	)
-	out.Checks = append(out.Checks, checkDHCP(d.View.Config.Pools, s.DHCP)...)
-	out.Checks = append(out.Checks, ciliumChecks...)
-	out.Checks = append(out.Checks, checkFound(d)...)
-	out.Checks = append(out.Checks, checkAPIAddresses(d.Cluster)...)
+	e := newExam(d, s)
+	risks := e.risks()
+	out := Checkup{Checks: e.checks(), Hints: e.hints(risks), Unreadable: d.Unreadable}
 	out.APIAddresses, _ = d.APIAddresses()
-	risks := d.Risks([]diagnosis.Risk{
-		{Summary: "a Service has no address", Notes: notes.Pending},
-		{Summary: "a Service lacks a speaker", Notes: notes.Speakerless},
-		{Summary: "Cilium may not support a pool or a Service", Notes: ciliumHints},
-		{Summary: "another load balancer may interfere", Notes: rivals},
-		{Summary: "a node needs attention", Notes: notes.Nodes},
-	}...)
-	out.Hints = slices.Concat(
-		notes.Pools, diagnosis.NotesOf(risks), hints, versions, notes.Sessions, s.Policies.Notes(),
-		firewallHints(d, s.Addresses), notes.Replies, notes.Filter, updateHints(d),
-		holdTimeHints(d), restartHints(d), priorityHints(d),
-	)
+	out.Verdict = verdict(out.Checks, risks, len(e.notes.Pools) > 0)
+	return out
+}
+
+// verdict sums up the checks, and names the most important hint.
+func verdict(checks []Check, risks []diagnosis.Risk, doubtsPool bool) string {
 	failed, skipped := 0, 0
-	for _, c := range out.Checks {
+	for _, c := range checks {
 		switch {
 		case len(c.Problems) > 0:
 			failed++
@@ -136,26 +91,23 @@ func Examine(d *diagnosis.Diagnosis, s Surroundings) Checkup {
 			skipped++
 		}
 	}
-	switch {
-	case skipped == len(out.Checks):
-		out.Verdict = "All checks were skipped."
-		return out
-	case failed == 0:
-		out.Verdict = "No check found a problem"
-	default:
-		out.Verdict = fmt.Sprintf("%d of %d checks found a problem", failed, len(out.Checks))
+	if skipped == len(checks) {
+		return "All checks were skipped."
+	}
+	text := "No check found a problem"
+	if failed > 0 {
+		text = fmt.Sprintf("%d of %d checks found a problem", failed, len(checks))
 	}
 	if skipped > 0 {
-		out.Verdict += ", " + diagnosis.Count(skipped, "was skipped", "were skipped")
+		text += ", " + diagnosis.Count(skipped, "was skipped", "were skipped")
 	}
-	out.Verdict += "."
 	switch {
-	case len(notes.Pools) > 0:
-		out.Verdict += " A pool may not work as intended: see the hints."
+	case doubtsPool:
+		return text + ". A pool may not work as intended: see the hints."
 	case len(risks) > 0 && failed == 0:
-		out.Verdict += " But " + risks[0].Summary + ": see the hints."
+		return text + ". But " + risks[0].Summary + ": see the hints."
 	}
-	return out
+	return text + "."
 }
 
 // inDoubt marks a check without problems as skipped if there are hints against it.
@@ -173,18 +125,4 @@ func needs(d *diagnosis.Diagnosis, check Check, kinds ...string) Check {
 		check.Skipped = "could not read " + lb.JoinNames(missing)
 	}
 	return check
-}
-
-const noSpeakerRuns = "no speaker runs, and no pool needs one"
-
-// checkReports returns a Check with the node problems that speakers report for the given reasons.
-func checkReports(d *diagnosis.Diagnosis, name string, reasons ...lb.Reason) Check {
-	out := Check{Name: name, Problems: d.ReportedProblems(reasons...)}
-	if d.RunsMetalLB() {
-		out.Skipped = metalLBRuns
-	}
-	if d.DoesWithoutSpeakers() {
-		out.Skipped = noSpeakerRuns
-	}
-	return needs(d, out, "ConfigurationState")
 }

@@ -20,46 +20,61 @@ type signCheck struct {
 	silence, remedy string
 }
 
-var signChecks = []signCheck{
-	{
+var (
+	proxySign = signCheck{
 		name: "kube-proxy works on all nodes", reason: lb.ProxyFailed, sign: func(s fitness.Signs) fitness.Evidence { return s.Proxy },
 		silence: "nothing answers on port 10256, so a failure of the proxy would go unnoticed",
 		remedy:  "Let kube-proxy serve its health check on port 10256 (healthzBindAddress). With Cilium, set its chart value kubeProxyReplacementHealthzBindAddr to 0.0.0.0:10256.",
-	},
-	{
+	}
+	podNetworkSign = signCheck{
 		name: "Nodes reach the pods of other nodes", reason: lb.PodNetworkFailed,
 		sign:    fitness.Signs.AnyPodNetwork,
 		silence: "nothing has ever answered through the pod network, so its failure would go unnoticed",
 		remedy:  diagnosis.RemedyForTunnel,
-	},
-	{name: "Nodes reach the API server", reason: lb.APIServerLost, sign: func(s fitness.Signs) fitness.Evidence { return s.API }},
+	}
+	apiSign = signCheck{
+		name: "Nodes reach the API server", reason: lb.APIServerLost,
+		sign: func(s fitness.Signs) fitness.Evidence { return s.API },
+	}
+)
+
+// checkSign passes a check only with current evidence from each node that has a speaker.
+func checkSign(d *diagnosis.Diagnosis, c signCheck, problems []diagnosis.Problem) Check {
+	check := Check{Name: c.name}
+	if i := slices.IndexFunc(problems, c.isAbout); i >= 0 {
+		check.Problems = []diagnosis.Problem{problems[i]}
+	}
+	nodes, why := withoutEvidence(d, c)
+	switch {
+	case len(check.Problems) > 0:
+	case d.RunsMetalLB():
+		check.Skipped = metalLBRuns
+	case d.Lacks("ConfigurationState"):
+	case len(d.States) == 0:
+		check.Skipped = "not checked: no speaker reports"
+	case len(nodes) > 0:
+		check.Skipped = notChecked(nodes, why)
+	}
+	return needs(d, check, "ConfigurationState")
 }
 
-// checkSigns passes a check only with current evidence from each node that has a speaker. The hints say how to get evidence that is missing.
-func checkSigns(d *diagnosis.Diagnosis, problems, notes []diagnosis.Problem) (checks []Check, hints []diagnosis.Problem) {
-	for _, c := range signChecks {
-		isAbout := func(p diagnosis.Problem) bool { return p.Reason == string(c.reason) }
-		check := Check{Name: c.name}
-		if i := slices.IndexFunc(problems, isAbout); i >= 0 {
-			check.Problems = []diagnosis.Problem{problems[i]}
+// signHints say how to get evidence that is missing, unless a note does that.
+func signHints(d *diagnosis.Diagnosis, problems, notes []diagnosis.Problem) (hints []diagnosis.Problem) {
+	for _, c := range []signCheck{proxySign, podNetworkSign, apiSign} {
+		nodes, _ := withoutEvidence(d, c)
+		skipped := checkSign(d, c, problems).Skipped
+		isSilent := skipped == notChecked(nodes, c.silence)
+		if isSilent && !slices.ContainsFunc(notes, c.isAbout) {
+			hints = append(hints, diagnosis.Problem{Message: skipped, Remedy: c.remedy})
 		}
-		nodes, why := withoutEvidence(d, c)
-		switch {
-		case len(check.Problems) > 0:
-		case d.RunsMetalLB():
-			check.Skipped = metalLBRuns
-		case d.Lacks("ConfigurationState"):
-		case len(d.States) == 0:
-			check.Skipped = "not checked: no speaker reports"
-		case len(nodes) > 0:
-			check.Skipped = fmt.Sprintf("not checked on %s: %s", lb.JoinNames(nodes), why)
-			if why == c.silence && !slices.ContainsFunc(notes, isAbout) {
-				hints = append(hints, diagnosis.Problem{Message: check.Skipped, Remedy: c.remedy})
-			}
-		}
-		checks = append(checks, needs(d, check, "ConfigurationState"))
 	}
-	return checks, hints
+	return hints
+}
+
+func (c signCheck) isAbout(p diagnosis.Problem) bool { return p.Reason == string(c.reason) }
+
+func notChecked(nodes []lb.NodeName, why string) string {
+	return fmt.Sprintf("not checked on %s: %s", lb.JoinNames(nodes), why)
 }
 
 // withoutEvidence returns the nodes on which a check is not known to work, and the cause on the first of them.
