@@ -33,6 +33,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	"sigs.k8s.io/yaml"
 
+	"github.com/herald-lb/herald/internal/diagnosis/diagnosistest"
 	"github.com/herald-lb/herald/internal/diagnosis/prediction"
 	"github.com/herald-lb/herald/internal/kube"
 )
@@ -54,7 +55,7 @@ var update = flag.Bool("update", false, "write the output of the commands to tes
 // With "# webhook: failed calling webhook", the API server returns that error instead. With an empty "# webhook:", it accepts invalid objects.
 //
 // For each YAML file, a text file of the same name contains commands and their output in the changed cluster. To add a command, write the command
-// line without output, and run the test with -update.
+// line without output, and run the test with -update. Only doctor.txt has the checks of doctor that pass.
 //
 // The tests in e2e/tests/plugin check the output in a real cluster. Use this test for cases that would take minutes in a real cluster, or cannot be set up there.
 func TestCommands(t *testing.T) {
@@ -69,6 +70,9 @@ func TestCommands(t *testing.T) {
 		t.Run(filepath.Base(name), func(t *testing.T) {
 			want := read(t, file)
 			got := session(t, newWorld(t, healthy, read(t, name+".yaml")), want)
+			if filepath.Base(name) != "doctor" {
+				got = diagnosistest.WithoutPassingChecks(got)
+			}
 			if *update {
 				if err := os.WriteFile(file, []byte(got), 0o644); err != nil {
 					t.Fatal(err)
@@ -140,6 +144,9 @@ func session(t testing.TB, c client.WithWatch, text string) string {
 		arguments, isCommand := strings.CutPrefix(line, prompt)
 		if !isCommand {
 			continue
+		}
+		if slices.Contains(strings.Fields(arguments), "test") {
+			t.Fatal(`"test" would open real connections from this machine: try it in e2e/tests/reach`)
 		}
 		if out.Len() > 0 {
 			out.WriteString("\n")

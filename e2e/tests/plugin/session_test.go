@@ -21,6 +21,7 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/herald"
 	"github.com/herald-lb/herald/e2e/internal/must"
 	"github.com/herald-lb/herald/e2e/lab"
+	"github.com/herald-lb/herald/internal/diagnosis/diagnosistest"
 )
 
 var update = flag.Bool("update", false, "write the output of the commands to testdata/*.txt")
@@ -157,6 +158,7 @@ var duration = regexp.MustCompile(`(?m)(^|  )\d[\dhms.]*[hms]  `)
 func answer(ctx context.Context, t *testing.T, host lab.Host, command string) string {
 	t.Helper()
 	text, status := output(ctx, t, host, command)
+	text = diagnosistest.WithoutPassingChecks(text)
 	for _, v := range varying {
 		text = v.pattern.ReplaceAllString(text, v.replacement)
 	}
