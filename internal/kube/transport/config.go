@@ -21,8 +21,9 @@ func Config(cfg *rest.Config, l log.Logger, left wake.Signal, detour *Detour) *r
 	shortenHealthCheck()
 	cfg.UserAgent = "herald/" + version.Version
 	unreachable := new(atomic.Bool)
+	etcd := newEtcdVersion(l)
 	cfg.Wrap(func(next http.RoundTripper) http.RoundTripper {
-		return retryTransport{urgentTransport{next, urgent}, l, unreachable}
+		return retryTransport{rewindTransport{urgentTransport{next, urgent}, etcd}, l, unreachable}
 	})
 	return cfg
 }
