@@ -55,7 +55,16 @@ func Changed(before, after metav1.Object) bool {
 
 // Edited reports whether an object was created (before == nil) or deleted (after == nil), or whether its spec or labels differ.
 func Edited(before, after metav1.Object) bool {
-	return before == nil || after == nil || before.GetGeneration() != after.GetGeneration() || !maps.Equal(before.GetLabels(), after.GetLabels())
+	if before == nil || after == nil || !maps.Equal(before.GetLabels(), after.GetLabels()) {
+		return true
+	}
+	// After a gap in a watch, the same generation may belong to a recreated object. After a restore
+	// of etcd, it may have another spec.
+	if before.GetUID() != after.GetUID() || before.GetGeneration() != after.GetGeneration() {
+		return true
+	}
+	isConfiguration := lastValidOf(before).IsValid()
+	return isConfiguration && !reflect.DeepEqual(specOf(before).Interface(), specOf(after).Interface())
 }
 
 // lastValidOf returns the field status.lastValid, or an invalid Value if the object has no such field.
