@@ -10,6 +10,7 @@
 //   - services.go: how does a Service get its address?
 //   - unhandled.go: what happens to a Service that Herald does not handle, or no longer?
 //   - poolcheck.go: what if a new Service arrives before an older change of a pool?
+//   - restore.go: how does a Service get back an address that a restore of etcd has erased?
 //   - nodelists.go: what does a Service show whose pool has nodeAddresses?
 //   - conditions.go: when are conditions written? conflicts.go: what does AddressConflict say?
 //   - announcers.go: which nodes report that they announce a Service?

@@ -17,6 +17,7 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/config"
+	"github.com/herald-lb/herald/internal/kube"
 )
 
 // Services and pools have separate watches, so a new Service can arrive before an older change of a pool. The controller therefore asks the API
@@ -48,7 +49,7 @@ func (s *Writer) awaitOlderPools(ctx context.Context, svc *corev1.Service) (_ ti
 	c := &s.poolCheck
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if order, err := resourceversion.CompareResourceVersion(svc.ResourceVersion, c.version); err == nil && order <= 0 {
+	if c.covers(svc) {
 		return 0, nil
 	}
 	var existing v1beta1.IPAddressPoolList
@@ -75,6 +76,13 @@ func (s *Writer) awaitOlderPools(ctx context.Context, svc *corev1.Service) (_ ti
 		c.listed = time.Now()
 	}
 	return 0, nil
+}
+
+// covers reports whether the last check was later than a version of a Service. A check expires,
+// because a restore of etcd lowers the versions.
+func (c *poolCheck) covers(svc *corev1.Service) bool {
+	order, err := resourceversion.CompareResourceVersion(svc.ResourceVersion, c.version)
+	return err == nil && order <= 0 && time.Since(c.listed) < kube.MaxLag
 }
 
 // areCurrent reports whether the loaded pools are the existing ones, and at least as new.

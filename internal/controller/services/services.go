@@ -121,7 +121,7 @@ func (s *Writer) ServiceChanged(before, after client.Object) {
 	isAssigned := func(svc *corev1.Service) bool { return kube.Handled(svc, s.class) && !kube.AssignmentLost(svc) }
 	if old, ok := before.(*corev1.Service); ok && isAssigned(old) {
 		now, exists := after.(*corev1.Service)
-		if !exists || now.UID != old.UID || !isAssigned(now) {
+		if !exists || now.UID != old.UID || !isAssigned(now) || lostInRestore(old, now) {
 			s.allocator.Use(func(a *ipam.Allocator) { a.Remember(kube.Key(old), kube.Held(old)) })
 		}
 	}
@@ -325,6 +325,11 @@ func (s *Writer) load(ctx context.Context) (wait time.Duration, err error) {
 		all, withNew, err := s.list(ctx, latest.Namespaces)
 		if err != nil {
 			return 0, fmt.Errorf("list Services: %w", err)
+		}
+		if before == nil {
+			if err := s.rememberCached(ctx, all); err != nil {
+				return 0, fmt.Errorf("list cached Services: %w", err)
+			}
 		}
 		if wait, err := s.awaitCurrent(ctx, latest.Objects, withNew); wait > 0 || err != nil {
 			return wait, err
