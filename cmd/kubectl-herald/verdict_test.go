@@ -123,3 +123,14 @@ func TestWhyReportsNoProblemWithoutProof(t *testing.T) {
 		})
 	}
 }
+
+func TestWhyReportsAnOwnerWithoutALocalPod(t *testing.T) {
+	t.Setenv("KUBECONFIG", os.DevNull)
+	changes := editWeb("spec: {externalTrafficPolicy: Local}") +
+		editSlice("web-1", "endpoints: [{addresses: [10.244.1.5], nodeName: node1}]")
+	got := session(t, newWorld(t, read(t, "testdata/cluster.yaml"), changes), prompt+" why web")
+	const want = "may fail clients: node2 announces it without a ready endpoint"
+	if !strings.Contains(got, want) || !strings.HasSuffix(got, "exit status 2\n") {
+		t.Errorf("want %q and the exit status 2, got:\n%s", want, got)
+	}
+}

@@ -118,8 +118,10 @@ func (d *Diagnosis) judgedFault(s Service) *fault {
 	switch {
 	case v.Failure.Reason != "":
 		return faultFrom(s, v.Failure)
-	case !d.hasReports(), v.Reason == lb.Announced, v.Reason == lb.AnnouncedExternally:
+	case !d.hasReports(), v.Reason == lb.AnnouncedExternally:
 		return nil
+	case v.Reason == lb.Announced:
+		return d.whyWithoutLocalPod(s, v.Addresses)
 	case v.Reason == lb.PartlyAnnounced:
 		return &fault{effect: partlyAnnounced, reason: string(v.Reason), message: v.Message}
 	case v.Reason == "" && d.complete:
@@ -130,6 +132,21 @@ func (d *Diagnosis) judgedFault(s Service) *fault {
 	}
 	message := cmp.Or(why.Message, "no node reports that it announces the Service")
 	return &fault{effect: unannounced, reason: string(why.Reason), message: message}
+}
+
+// whyWithoutLocalPod returns a fault if a node attracts clients that only other nodes can serve.
+func (d *Diagnosis) whyWithoutLocalPod(s Service, addresses []outlook.Address) *fault {
+	const text = " announces it without a ready endpoint, and externalTrafficPolicy is Local"
+	const remedy = "That is normal while a speaker restarts. If it lasts, delete that node's speaker pod."
+	serving := plan.ServingNodes(d.Endpoints[s.Key])
+	for _, a := range addresses {
+		for _, node := range slices.Concat(a.Layer2, a.BGP) {
+			if s.LocalTraffic && len(serving) > 0 && !slices.Contains(serving, node) {
+				return &fault{effect: perhapsFailing, message: string(node) + text, remedy: remedy}
+			}
+		}
+	}
+	return nil
 }
 
 // faultFrom returns nil for the zero Failure.
