@@ -92,7 +92,7 @@ func parseOptions(args []string) (options, error) {
 	o.Register(fs)
 	fs.StringVar((*string)(&o.node), "node-name", os.Getenv("METALLB_NODE_NAME"), "name of the Node that this speaker runs on (required)")
 	fs.StringVar(&o.gossip.labels, "ml-labels", os.Getenv("METALLB_ML_LABELS"), "labels of the speaker pods; gossip is off if empty")
-	fs.StringVar(&o.gossip.bindAddr, "ml-bindaddr", os.Getenv("METALLB_ML_BIND_ADDR"), "address for gossip; gossip is off if empty")
+	fs.StringVar(&o.gossip.bindAddr, "ml-bindaddr", os.Getenv("METALLB_ML_BIND_ADDR"), "address for gossip; --host if METALLB_ML_BIND_ADDR is set but empty; gossip is off without both flag and variable")
 	fs.IntVar(&o.gossip.bindPort, "ml-bindport", gossipPort, "port for gossip, TCP and UDP")
 	fs.StringVar(&o.gossip.secretKeyPath, "ml-secret-key-path", os.Getenv("METALLB_ML_SECRET_KEY_PATH"), "directory with the file secretkey, which encrypts gossip")
 	fs.BoolVar(&o.gossip.wan, "ml-wan-config", false, "use longer gossip timeouts, for nodes in different locations")
@@ -123,7 +123,7 @@ func parseOptions(args []string) (options, error) {
 	if seemsSlow || o.pings == liveness.Nobody {
 		o.watchInterval = 0
 	}
-	return o, errors.Join(o.check(), o.Complete())
+	return o, errors.Join(o.check(), o.Complete(), o.completeInputs())
 }
 
 // setRefreshSeconds accepts the same values as MetalLB's flag. In MetalLB, 0 is the default and turns the repetition off. Here, 0 changes nothing.

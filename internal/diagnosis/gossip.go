@@ -13,7 +13,10 @@ func (c Cluster) LacksGossip() bool { return slices.ContainsFunc(c.PodsOf(Speake
 func lacksGossip(pod *corev1.Pod) bool {
 	for _, c := range pod.Spec.Containers {
 		isSet := func(flag, variable string) bool {
-			hasValue := func(e corev1.EnvVar) bool { return e.Name == variable && (e.Value != "" || e.ValueFrom != nil) }
+			mayBeEmpty := variable == "METALLB_ML_BIND_ADDR" // the speaker then uses the node's address
+			hasValue := func(e corev1.EnvVar) bool {
+				return e.Name == variable && (mayBeEmpty || e.Value != "" || e.ValueFrom != nil)
+			}
 			return flagOf([]*corev1.Pod{pod}, flag) != "" || slices.ContainsFunc(c.Env, hasValue)
 		}
 		isSpeaker := slices.ContainsFunc(c.Env, func(e corev1.EnvVar) bool { return e.Name == "METALLB_NODE_NAME" })

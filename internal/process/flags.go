@@ -1,6 +1,7 @@
 package process
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -90,6 +91,9 @@ func (f *Flags) Complete() error {
 			return fmt.Errorf("--%s: %d is not a valid port", name, port)
 		}
 	}
+	if f.PodName == "" && IsSetButEmpty("METALLB_POD_NAME") {
+		return errors.New("METALLB_POD_NAME is empty: want the name of this pod")
+	}
 	if f.Namespace == "" {
 		ns, err := os.ReadFile("/var/run/secrets/kubernetes.io/serviceaccount/namespace")
 		if err != nil {
@@ -98,4 +102,11 @@ func (f *Flags) Complete() error {
 		f.Namespace = strings.TrimSpace(string(ns))
 	}
 	return f.TLS.check()
+}
+
+// IsSetButEmpty reports whether the pod's spec has a variable, but no value has arrived. Unlike a
+// variable that is left out, that is no wish to turn a function off.
+func IsSetButEmpty(variable string) bool {
+	value, isSet := os.LookupEnv(variable)
+	return isSet && value == ""
 }

@@ -53,6 +53,7 @@ const (
 // Start runs until ctx ends, and creates the Secret or its key whenever one of them is missing. The elector calls Start again after an error.
 func (s *Keeper) Start(ctx context.Context) error {
 	if s.options.Name == "" {
+		level.Info(s.options.Logger).Log("msg", "the controller keeps no Secret for gossip: --ml-secret-name is not set")
 		return nil
 	}
 	secret := access.Named(s.options.Watcher, &corev1.SecretList{}, client.ObjectKey{Namespace: s.options.Namespace, Name: s.options.Name})

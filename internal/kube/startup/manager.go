@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net"
+	"path/filepath"
 	"strconv"
 	"time"
 
@@ -43,6 +44,9 @@ func (o Options) Manager(ctx context.Context, l log.Logger, scheme *runtime.Sche
 	ctrl.SetLogger(logr)
 	klog.SetLogger(logr)
 	o.TLS.Warn(l)
+	if err := o.checkMetricsCertificate(); err != nil {
+		return nil, err
+	}
 
 	cfg, err := ctrl.GetConfig()
 	if err != nil {
@@ -84,4 +88,17 @@ func (o Options) metrics() metricsserver.Options {
 		CertDir:        o.MetricsCertDir,
 		TLSOpts:        []func(*tls.Config){o.TLS.Apply, process.LimitHandshakes},
 	}
+}
+
+// checkMetricsCertificate fails if the files of --metrics-cert-dir are missing. controller-runtime
+// would silently use a self-signed certificate until the process ends.
+func (o Options) checkMetricsCertificate() error {
+	if o.MetricsPort == 0 || o.MetricsCertDir == "" {
+		return nil
+	}
+	_, err := tls.LoadX509KeyPair(filepath.Join(o.MetricsCertDir, "tls.crt"), filepath.Join(o.MetricsCertDir, "tls.key"))
+	if err != nil {
+		return fmt.Errorf("--metrics-cert-dir: %w", err)
+	}
+	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"time"
@@ -135,5 +136,10 @@ func readKey(dir string) ([]byte, error) {
 	if dir == "" {
 		return nil, nil
 	}
-	return os.ReadFile(filepath.Join(dir, keyFile))
+	file := filepath.Join(dir, keyFile)
+	key, err := os.ReadFile(file)
+	if err == nil && len(key) == 0 {
+		return nil, fmt.Errorf("%s is empty; the controller writes the key into its Secret", file)
+	}
+	return key, err
 }

@@ -64,6 +64,9 @@ func NewMembers(l log.Logger, s Settings, api, cache client.Reader, hooks Hooks)
 	if err != nil {
 		return nil, fmt.Errorf("--ml-secret-key-path: %w", err)
 	}
+	if key == nil {
+		level.Warn(l).Log("msg", "gossip is not encrypted: --ml-secret-key-path is not set")
+	}
 	overrides, err := os.ReadFile(s.OverridesFile)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
