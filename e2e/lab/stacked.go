@@ -47,7 +47,7 @@ func (l *Lab) serverFor(host Host) string {
 // etcdArgs returns the arguments that differ between a single etcd and the member of a cluster.
 func (l *Lab) etcdArgs(host Host) []string {
 	if !l.stacked {
-		return []string{"--data-dir=" + filepath.Join(l.dir(), "etcd"), "--listen-peer-urls=http://127.0.0.1:2380", "--log-level=warn"}
+		return []string{"--data-dir=" + l.etcdData(), "--listen-peer-urls=http://127.0.0.1:2380", "--log-level=warn"}
 	}
 	url := func(h Host) string { return "http://" + net.JoinHostPort(l.addressOf(h), "2380") }
 	var members []string
