@@ -19,10 +19,15 @@ type Event interface{ apply(*Detector) }
 
 // Sighting is a frame in which another machine uses an address: ARP with that sender address, or a neighbor advertisement.
 type Sighting struct {
+	// Address is the IP address that the machine uses.
 	Address netip.Addr
-	Link    string
-	// MAC is the address that the frame gives out, and Source the address from which it comes.
-	MAC, Source lb.MAC
+	// Link names the link of this node on which the frame has arrived.
+	Link string
+	// MAC is the address that the frame gives out.
+	MAC lb.MAC
+	// Source is the frame's Ethernet source. It differs from MAC for a stand-in, and for some
+	// bonds.
+	Source lb.MAC
 	// Broadcast means that clients have received the frame, too.
 	Broadcast bool
 }
@@ -41,7 +46,9 @@ type Released netip.Addr
 
 // Actions is what the caller of [Detector.Step] has to do. The caller may keep all of it.
 type Actions struct {
+	// Frames says what to send, and what to listen for.
 	Frames
+	// Notes are the lines that this step adds to the log.
 	Notes []Note
 	// StatusChanged means that [Detector.Status] has changed.
 	StatusChanged bool
@@ -61,8 +68,13 @@ type Frames struct {
 	Defend []netip.Addr
 }
 
-// Note is a line for the log. Link is empty if the note is not about a link.
-type Note struct{ Text, Link string }
+// Note is a line for the log.
+type Note struct {
+	// Text is a constant message, without values.
+	Text string
+	// Link names the link that the note is about, or is empty.
+	Link string
+}
 
 // Status is what a Detector has found.
 type Status struct {
@@ -74,13 +86,18 @@ type Status struct {
 
 // Detector holds what one node knows about other machines that use its addresses. It is not safe for concurrent use.
 type Detector struct {
+	// cluster answers questions about nodes, links and Services. It is the argument of New.
 	cluster Cluster
-	now     Time
+	// now is the time of the last call of Handle or Step.
+	now Time
 	// due is the time at which Step next has something to do.
-	due    Time
-	out    Actions
+	due Time
+	// out collects actions until the next Step returns them.
+	out Actions
+	// status holds the findings. Each change of it sets Actions.StatusChanged.
 	status Status
 
+	// watch holds the addresses for which this node looks for conflicts.
 	watch watch
 	// relisten means that Frames.Listen is out of date.
 	relisten bool
@@ -90,13 +107,17 @@ type Detector struct {
 	// defendAt holds the earliest time of the next defense of each defended address. It outlasts a suspect and a change of the owner.
 	defendAt map[netip.Addr]Time
 
+	// probes tracks the controller's last request.
 	probes probes
 	// released holds the addresses of deleted Services, each with the time at which it is forgotten.
 	released map[netip.Addr]Time
 
-	// inquiry is nil unless an inquiry runs, or waits for late answers. "round" is the ID of the last Frames.Round.
-	inquiry    *inquiry
-	round      uint64
+	// inquiry is nil unless an inquiry runs, or waits for late answers.
+	inquiry *inquiry
+	// round is the ID of the last Frames.Round. An event Asked with another ID is ignored.
+	round uint64
+	// identities holds the machines that inquiries have shown to be nodes or proxies. A sweep
+	// forgets expired ones.
 	identities map[lb.MAC]identity
 }
 

@@ -22,9 +22,12 @@ const (
 // unusedIPv4 is an address for documentation (RFC 5737). A router with proxy ARP and a default route answers for it.
 var unusedIPv4 = netip.AddrFrom4([4]byte{203, 0, 113, 254})
 
-// identity is what an inquiry has found out about a machine. If node is empty, the machine is a proxy.
+// identity is what an inquiry has found out about a machine.
 type identity struct {
-	node  lb.NodeName
+	// node is the node for whose address the machine has answered, or "" if it has answered for a
+	// decoy.
+	node lb.NodeName
+	// until is the time after which a sweep may forget the machine. A new answer prolongs it.
 	until Time
 }
 

@@ -23,26 +23,40 @@ const (
 // count from the event [Asked].
 type inquiry struct {
 	// id is that of the controller's request, or 0 if the inquiry is about suspects.
-	id        uint64
-	pace      lb.Pace
+	id uint64
+	// pace says how urgent the queries are. It drops from Prompt to Measured when an unknown
+	// machine answers for a single Service.
+	pace lb.Pace
+	// addresses are those that the inquiry is about. They never change.
 	addresses []netip.Addr
+	// questions has one element for each address and link. Those for control addresses are added
+	// later.
 	questions []*question
-	// controls maps the control addresses to their nodes. A decoy has none. "samples" holds a query for each link and family that has controls.
+	// controls maps the control addresses to their nodes, and a decoy to "". They are added when an
+	// unknown machine answers.
 	controls map[netip.Addr]lb.NodeName
-	samples  []lb.Query
-	// sending holds the questions of the round that has not left the node yet. It began at roundBegan.
-	sending    []*question
+	// samples holds one query for each link and IP family that has controls, so they are added only
+	// once.
+	samples []lb.Query
+	// sending holds the questions of the round that has not left the node yet, or is nil.
+	sending []*question
+	// roundBegan is when the last round was handed out. The inquiry is abandoned if the round has
+	// not left after the sendTime.
 	roundBegan Time
 	// askedAt is the time at which the last round left the node.
 	askedAt Time
-	ended   bool
+	// ended means that the inquiry has its result. A late answer of an unknown machine may reopen
+	// it.
+	ended bool
 }
 
 // question is a query with its state.
 type question struct {
+	// Query names the address, and the link on which to ask.
 	lb.Query
-	// sent counts how often the query has left the node. "next" is the earliest time to repeat it.
+	// sent counts how often the query has left the node, up to queryRounds.
 	sent int
+	// next is the earliest time to repeat the query.
 	next Time
 	// answers holds up to two unknown and two known machines: a proxy and nodes may answer besides the real user.
 	answers []Sighting

@@ -22,8 +22,9 @@ const (
 type probes struct {
 	// waiting is the request whose inquiry has not begun. Its ID is 0 if there is none.
 	waiting Probe
-	// pending is the last request until it is answered, and progressAt the time of the next report about it.
-	pending    lb.ProbeProgress
+	// pending is the progress of the last request. Its ID is 0 once that is answered or given up.
+	pending lb.ProbeProgress
+	// progressAt is the time of the next report of progress.
 	progressAt Time
 	// newcomers is the value for [lb.Round.Newcomers].
 	newcomers []netip.Addr

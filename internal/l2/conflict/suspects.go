@@ -22,11 +22,16 @@ const (
 
 // suspect is a machine that uses a watched address. An address has at most one.
 type suspect struct {
+	// Sighting is the machine's first frame. Its Broadcast is also set by later ones.
 	Sighting
-	// seen is the time of the last sighting, and askAt the time of the next inquiry.
-	seen, askAt Time
-	// asked means that an inquiry has ended since the first sighting. "answered" means that the machine was seen during one that has ended.
-	asked, answered bool
+	// seen is the time of the machine's last frame.
+	seen Time
+	// askAt is the earliest time of the next inquiry. It is 0 until the first has ended.
+	askAt Time
+	// asked means that an inquiry has ended which could tell what the machine is.
+	asked bool
+	// answered means that the machine has answered in such an inquiry.
+	answered bool
 	// silences counts the inquiries that have ended since the last sighting.
 	silences int
 	// node is set if the machine is a node without a speaker.

@@ -19,10 +19,14 @@ const (
 
 // watch holds the addresses that this node watches.
 type watch struct {
-	// addresses is sorted, and "reserved" is its part without an owner.
-	addresses, reserved []netip.Addr
-	// updateAt is the time of their next update, or 0. updatedAt is the time of the last.
-	updateAt, updatedAt Time
+	// addresses holds the addresses that this node owns or keeps, sorted, as of the last update.
+	addresses []netip.Addr
+	// reserved is the part of the addresses that has no owner, sorted.
+	reserved []netip.Addr
+	// updateAt is the time of the next update, or 0 if no owner has changed since the last.
+	updateAt Time
+	// updatedAt is the time of the last update. The next one waits for the watchPause.
+	updatedAt Time
 	// sweepAt is the time of the next queries for all addresses.
 	sweepAt Time
 }

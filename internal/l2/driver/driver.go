@@ -54,9 +54,13 @@ type Config struct {
 
 // Result is the result of a step.
 type Result struct {
-	Verdicts  []ownership.Verdict
+	// Verdicts holds the decisions about Services that have changed. The next step reuses the
+	// slice.
+	Verdicts []ownership.Verdict
+	// Takeovers holds the moves to this node. The next step reuses the slice.
 	Takeovers []ownership.Takeover
-	Reunited  bool
+	// Reunited means that a partition or pause has ended. Others may have acted for this speaker.
+	Reunited bool
 	// Status is nil unless it has changed.
 	Status *ownership.Status
 	// Zero is the time that an [ownership.Time] counts from.
@@ -71,43 +75,65 @@ const maxFrames, frameDelay = 1024, 20 * time.Millisecond
 
 // Driver runs a Machine in one goroutine, which sleeps on a kernel timer.
 type Driver struct {
+	// Config is the argument of New, with a random incarnation.
 	Config
-	logger  log.Logger
-	zero    time.Time
-	gossip  gossipHandler
-	table   neighborTable
+	// logger gets the Machine's notes, and the errors of sockets.
+	logger log.Logger
+	// zero is the time that an [ownership.Time] counts from. It is an hour before New, so all times
+	// are positive.
+	zero time.Time
+	// gossip turns members and messages into events, and sends the Machine's messages.
+	gossip gossipHandler
+	// table reads the kernel's neighbor table in its own goroutine.
+	table neighborTable
+	// lookout has the sockets for the detection of conflicts.
 	lookout *responder.Lookout
 	// regraded signals Actions.Regraded.
 	regraded wake.Signal
 	// failuresChanged signals Actions.UnreachableChanged.
 	failuresChanged wake.Signal
-	witnesses       witnesses
+	// witnesses collects the other speakers' reports about silent nodes. They bypass the Machine.
+	witnesses witnesses
 
-	// due is the time of the next step, and "resumed" the time of the last step that came after a pause. Both are ownership.Time values.
-	due, resumed atomic.Int64
+	// due is the [ownership.Time] of the next step, or 0 before the first. A step that is long
+	// overdue shows a pause of this process.
+	due atomic.Int64
+	// resumed is the [ownership.Time] of the last step that came after a pause.
+	resumed atomic.Int64
 
-	// mu guards the queue and the timer. The timer is nil unless Start runs.
-	mu    sync.Mutex
+	// mu guards queue, frames and timer.
+	mu sync.Mutex
+	// queue holds the events for the next step.
 	queue []ownership.Event
 	// frames holds the events in the queue that come from frames. Anybody can send these, so they have their own limit, and repetitions are dropped.
 	frames map[ownership.Event]bool
-	timer  *timer
+	// timer starts the next step. It is nil unless Start runs.
+	timer *timer
 
 	// stepping guards the remaining fields.
 	stepping sync.Mutex
-	machine  *ownership.Machine
-	pinger   ping.Pinger
-	replies  liveness.Replies
+	// machine makes all decisions.
+	machine *ownership.Machine
+	// pinger has the sockets for pings.
+	pinger ping.Pinger
+	// replies collects the replies to pings. Each step empties it.
+	replies liveness.Replies
 	// pingErrorLogged keeps an error that each ping repeats from filling the log.
 	pingErrorLogged bool
 	// slowUntil is the time until which nobody waits for replies.
 	slowUntil ownership.Time
 	// onlyReplies is the memory for the events of a step at rest.
 	onlyReplies [1]ownership.Event
-	unsent      []ownership.Event
-	// links are the links of the kernel, and "usable" those with sockets. "answers" is sorted by address.
-	links, usable []lb.Link
-	answers       []lb.Announcement
+	// unsent has an event for each ping of the last step for which the budget had no room. The next
+	// step begins with them.
+	unsent []ownership.Event
+	// links are the links of the kernel, from the last SetLinks.
+	links []lb.Link
+	// usable is what the Machine was last told: the links, without the protocols whose sockets
+	// cannot be opened.
+	usable []lb.Link
+	// answers holds all that this node answers for, sorted by address. A change replaces the slice.
+	answers []lb.Announcement
 }
 
 // New returns a Driver.
@@ -430,7 +456,7 @@ func (d *Driver) ping(to liveness.Target) {
 
 func (d *Driver) publish(r liveness.Metadata) { d.Members.Publish(encode(r)) }
 
-// encode returns the JSON of a report or a message. Their types cannot fail.
+// encode returns the JSON of metadata or a message. Their types cannot fail.
 func encode(value any) []byte {
 	text, _ := json.Marshal(value)
 	return text

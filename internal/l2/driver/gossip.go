@@ -17,8 +17,12 @@ const maxBusy = 256
 
 // gossipHandler translates between the Machine and package gossip.
 type gossipHandler struct {
+	// Driver gets the events.
 	*Driver
-	busy     chan struct{}
+	// busy has an element for each State or probe that is under way. If it is full, new ones are
+	// dropped.
+	busy chan struct{}
+	// searched is closed when the first search for the other speakers has ended.
 	searched chan struct{}
 }
 

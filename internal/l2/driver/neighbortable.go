@@ -19,9 +19,12 @@ const neighborTableInterval = 15 * time.Second
 
 // neighborTable reads the neighbor table of the kernel. It has its own goroutine, because a node can have very many neighbors and routes.
 type neighborTable struct {
+	// Driver gets the event [liveness.Neighbors] after each read.
 	*Driver
+	// requested starts a read before the interval is over.
 	requested wake.Signal
-	nodes     atomic.Pointer[[]liveness.NodeAddress]
+	// nodes holds the addresses to look up, from the last request.
+	nodes atomic.Pointer[[]liveness.NodeAddress]
 }
 
 // request starts a read.

@@ -12,7 +12,9 @@ import (
 // timer is a kernel timer: see timerfd_create(2). It saves CPU time: its expiry wakes one thread, whereas a timer of the Go runtime
 // wakes three threads, one of them twice.
 type timer struct {
+	// file owns the timer's descriptor. Closing it ends run.
 	file *os.File
+	// conn lets the Go runtime wait for the descriptor without reading it.
 	conn syscall.RawConn
 }
 

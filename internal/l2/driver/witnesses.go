@@ -73,9 +73,12 @@ const (
 	maxReports = 1000
 )
 
-// witnesses holds the reports of the other speakers, each with the time at which it last arrived.
+// witnesses holds the reports of the other speakers.
 type witnesses struct {
-	mu      sync.Mutex
+	// mu guards reports, which gossip adds in its own goroutines.
+	mu sync.Mutex
+	// reports maps each report to the time at which it last arrived. It expires after the
+	// reportLife.
 	reports map[ownership.Report]time.Time
 }
 

@@ -44,15 +44,23 @@ const (
 
 // Beacon finds the other members on one link, without a list of them.
 type Beacon struct {
+	// conn sends and receives the beacons. Start closes it when it ends.
 	conn *net.UDPConn
+	// self is the gossip address of this member, which each beacon names.
 	self netip.Addr
-	all  netip.AddrPort
-	key  []byte
+	// all is the broadcast or multicast address to which beacons go, with the port of gossip.
+	all netip.AddrPort
+	// key signs the beacons. It is derived once from the secret of gossip.
+	key []byte
 	// asked is closed when the answers to the first beacons have had time to arrive.
-	asked    chan struct{}
+	asked chan struct{}
+	// answerIt signals that a new member has asked, so the next beacon goes out early.
 	answerIt wake.Signal
 
-	mu    sync.Mutex
+	// mu guards heard.
+	mu sync.Mutex
+	// heard holds the address of each other member, with the time of its last beacon. Addresses
+	// drops it after the beaconLifetime.
 	heard map[netip.Addr]time.Time
 }
 

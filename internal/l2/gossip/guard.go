@@ -28,6 +28,7 @@ const (
 // the API server after its owner was killed. With them, it waits some milliseconds. The prices of
 // the simulator do not show that. At rest, a guard causes no wake-up.
 type guard struct {
+	// Members provides the ring, the transport and the handler.
 	*Members
 	// place is the position of the guarded member in the ring (sorted by name), counted from this member. 0 is the next member.
 	place int

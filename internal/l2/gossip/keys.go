@@ -29,25 +29,39 @@ const (
 //
 // The same mechanism handles a change of the secret: two members switch to the new key as soon as both have that key.
 type keyring struct {
-	mu     sync.Mutex
+	// mu guards secret, keys and peers, and the times in their elements.
+	mu sync.Mutex
+	// secret is the last content of the key file that was not empty. It shows whether that has
+	// changed.
 	secret []byte
-	keys   []*key // the keys of the current secret come first; empty if gossip is not encrypted
-	peers  map[netip.Addr]*peerKey
+	// keys holds the two keys of the current secret, and then older ones that are still in use. It
+	// is empty if gossip is not encrypted.
+	keys []*key
+	// peers holds the key that each address uses, from its first message that could be decrypted.
+	peers map[netip.Addr]*peerKey
 	// unknown signals the arrival of a message that no key can decrypt.
 	unknown wake.Signal
 }
 
 // key is one AES-256 key.
 type key struct {
+	// AEAD encrypts and decrypts with AES-GCM.
 	cipher.AEAD
-	generation int       // counts the changes of the secret
-	used       time.Time // when a member last used the key, or when the key was added
+	// generation counts the changes of the secret before this key. Both keys of a secret have the
+	// same.
+	generation int
+	// used is when a member last used the key, or else when it was added. An old key is dropped
+	// after the oldKeyLifetime.
+	used time.Time
 }
 
 // peerKey is the key that a member uses.
 type peerKey struct {
+	// key decrypted the member's last message, unless that was of an older secret than one before.
 	*key
-	offered time.Time // when the member last got a second copy of a packet, encrypted with the current key
+	// offered is when the member last got a second copy of a packet, encrypted with the current
+	// key.
+	offered time.Time
 }
 
 func newKeyring(secret []byte) *keyring {

@@ -14,7 +14,10 @@ func newLogAdapter(logger kitlog.Logger) *stdlog.Logger {
 	return stdlog.New(adapter{logger}, "", 0)
 }
 
-type adapter struct{ logger kitlog.Logger }
+type adapter struct {
+	// logger gets each line of memberlist, with a level.
+	logger kitlog.Logger
+}
 
 // Write logs one line such as "[DEBUG] memberlist: Stream connection".
 func (a adapter) Write(line []byte) (int, error) {

@@ -18,15 +18,22 @@ import (
 
 // Members is this speaker's membership in the ring.
 type Members struct {
+	// ring lists the members that are alive.
 	*ring
-	discover  func(context.Context) ([]string, error)
+	// discover lists the addresses of all speakers. It is the argument of New.
+	discover func(context.Context) ([]string, error)
+	// transport has the sockets and the keys.
 	transport *transport
 	// leaving is Config.Leaving.
-	leaving         func() []byte
-	rejoin          wake.Signal
+	leaving func() []byte
+	// rejoin signals a call of Rejoin to the search.
+	rejoin wake.Signal
+	// metadataChanged signals that the metadata has to be published: after Publish, or for a retry.
 	metadataChanged wake.Signal
 
-	list    atomic.Pointer[memberlist.Memberlist] // nil until Start has opened the sockets
+	// list is nil until Start has opened the sockets.
+	list atomic.Pointer[memberlist.Memberlist]
+	// running counts the goroutines that Start waits for before it returns.
 	running sync.WaitGroup
 }
 

@@ -11,34 +11,57 @@ import (
 
 // overrides is the memberlist configuration file. Its keys are fields of memberlist.Config.
 type overrides struct {
+	// durations adds its keys to the same JSON object.
 	durations
+	// numbers adds its keys to the same JSON object.
 	numbers
-	DisableTcpPings      bool //nolint:revive,staticcheck // the file's spelling
+	// DisableTcpPings turns off the probe over TCP that follows a failed one over UDP.
+	DisableTcpPings bool //nolint:revive,staticcheck // the file's spelling
+	// GossipVerifyIncoming refuses messages that are not encrypted. Nil counts as true.
 	GossipVerifyIncoming *bool
+	// GossipVerifyOutgoing encrypts the messages of this member. Nil counts as true.
 	GossipVerifyOutgoing *bool
-	EnableCompression    bool
+	// EnableCompression compresses messages before they are sent.
+	EnableCompression bool
 }
 
 // durations holds the settings that are Go durations, such as "500ms" or "1m30s".
 type durations struct {
-	TCPTimeout          string
-	PushPullInterval    string
-	ProbeTimeout        string
-	ProbeInterval       string
-	GossipInterval      string
+	// TCPTimeout limits a connection to another member, and each exchange on it.
+	TCPTimeout string
+	// PushPullInterval is the time between two exchanges of the whole state with another member.
+	PushPullInterval string
+	// ProbeTimeout is how long a probe waits for its answer before other members are asked to help.
+	ProbeTimeout string
+	// ProbeInterval is the time between two probes of this member.
+	ProbeInterval string
+	// GossipInterval is the time between two rounds of gossip messages.
+	GossipInterval string
+	// GossipToTheDeadTime is how long a dead member still gets gossip, so that it can refute its
+	// death.
 	GossipToTheDeadTime string
-	QueueCheckInterval  string
+	// QueueCheckInterval is the time between two checks of the length of memberlist's queue of
+	// broadcasts.
+	QueueCheckInterval string
 }
 
 type numbers struct {
-	IndirectChecks          int
-	RetransmitMult          int
-	SuspicionMult           int
+	// IndirectChecks is the number of members that are asked to help after a failed probe.
+	IndirectChecks int
+	// RetransmitMult scales how often a piece of gossip is repeated.
+	RetransmitMult int
+	// SuspicionMult scales how long a suspect member has to answer, in probe intervals.
+	SuspicionMult int
+	// SuspicionMaxTimeoutMult multiplies that time while no other member confirms the suspicion.
 	SuspicionMaxTimeoutMult int
-	AwarenessMaxMultiplier  int
-	GossipNodes             int
-	HandoffQueueDepth       int
-	UDPBufferSize           int
+	// AwarenessMaxMultiplier limits how far an overloaded member stretches its probe interval.
+	AwarenessMaxMultiplier int
+	// GossipNodes is the number of members that get each round of gossip.
+	GossipNodes int
+	// HandoffQueueDepth limits the received messages that wait to be handled.
+	HandoffQueueDepth int
+	// UDPBufferSize limits the size of a packet, in bytes.
+	UDPBufferSize int
 }
 
 // ParseOverrides parses a memberlist configuration file: a JSON object that replaces all timing settings in

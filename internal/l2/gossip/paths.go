@@ -30,6 +30,7 @@ type Reach struct {
 
 // Unreachable is another speaker that this speaker cannot reach.
 type Unreachable struct {
+	// Addr is the address and port on which that speaker should listen.
 	Addr netip.AddrPort
 	// Obstacles are sorted. If the list has OtherKey, it has no other obstacle: a speaker with a different key cannot answer at all.
 	Obstacles []Obstacle
@@ -43,20 +44,30 @@ const unreachableAfter = time.Minute
 
 // paths records the current failures to reach other speakers.
 type paths struct {
-	mu       sync.Mutex
+	// mu guards the other fields.
+	mu sync.Mutex
+	// failures has an entry from a failed attempt until the next success, or until the speaker is
+	// no longer discovered.
 	failures map[path]failure
-	speakers int       // the number of discovered speakers
-	listed   time.Time // when the speakers were discovered
+	// speakers is the number of speakers in the last discovery.
+	speakers int
+	// listed is the time of the last discovery. A failure is reported only if that came
+	// unreachableAfter its start.
+	listed time.Time
 }
 
 type path struct {
-	to       netip.AddrPort
+	// to is the gossip address of the other speaker.
+	to netip.AddrPort
+	// obstacle is what the attempts have tested: TCP, UDP or the key.
 	obstacle Obstacle
 }
 
 // failure is an unbroken series of failed attempts.
 type failure struct {
-	since    time.Time
+	// since is the time of the first failed attempt.
+	since time.Time
+	// attempts grows with each failure. A single one is never reported.
 	attempts int
 }
 

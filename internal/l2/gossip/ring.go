@@ -44,13 +44,20 @@ type Handler interface {
 // ring lists the members, and is the delegate of memberlist. Memberlist holds its own locks while it calls the delegate, so no method may block or
 // call memberlist.
 type ring struct {
-	logger  log.Logger
-	config  *memberlist.Config
-	paths   *paths
+	// logger gets a line when a member joins, changes or goes.
+	logger log.Logger
+	// config is the configuration of memberlist, which has this member's name.
+	config *memberlist.Config
+	// paths gets the results of memberlist's probes over UDP. The transport shares it.
+	paths *paths
+	// handler gets the changes of the other members, and their messages. Start sets it.
 	handler Handler
-	joined  wake.Signal // a member has joined
-	lost    wake.Signal // a member has left or failed
+	// joined signals to the search that a member has joined.
+	joined wake.Signal
+	// lost signals to the search that a member has left or failed.
+	lost wake.Signal
 
+	// mu guards the remaining fields.
 	mu sync.Mutex
 	// members holds the members that gossip considers alive, including this member.
 	members map[string]Member

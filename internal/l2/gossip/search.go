@@ -41,21 +41,32 @@ const (
 
 // search looks for speakers that are missing from the ring.
 type search struct {
+	// Members provides the ring, the transport and the discovery.
 	*Members
-	known []netip.AddrPort // the addresses of all speakers, as last discovered
-	// nextDiscovery is the earliest time at which the speakers are listed again. discoveryPause is the approximate pause before that time.
-	nextDiscovery  time.Time
+	// known holds the addresses of all speakers, as last discovered.
+	known []netip.AddrPort
+	// nextDiscovery is the earliest time at which the speakers are listed again. It is zero at the
+	// start, and after Rejoin.
+	nextDiscovery time.Time
+	// discoveryPause is the approximate pause before nextDiscovery. It doubles up to lastDiscovery.
 	discoveryPause time.Duration
-	lastSuccess    time.Time // zero until a discovery has succeeded
-	// steadyPause is the pause between two discoveries while the ring does not change. The field "seen" is the state of the ring at the last check.
+	// lastSuccess is when a discovery last succeeded, or zero.
+	lastSuccess time.Time
+	// steadyPause is the pause between two discoveries while the ring does not change. It doubles
+	// up to steadyDiscovery, and a change resets it.
 	steadyPause time.Duration
-	seen        ringState
+	// seen is the state of the ring when a discovery was last due.
+	seen ringState
 }
 
 // ringState holds the values that decide whether the speakers have to be listed again.
 type ringState struct {
-	missing, alive int
-	failing        bool
+	// missing counts the discovered speakers that are no members.
+	missing int
+	// alive counts the members, including this one.
+	alive int
+	// failing means that the last attempt to reach some speaker has failed.
+	failing bool
 }
 
 // run searches until ctx ends.

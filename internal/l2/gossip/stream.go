@@ -31,13 +31,21 @@ const (
 
 // stream is a connection with one message in each direction.
 type stream struct {
+	// Conn is the TCP connection. Its own Read and Write bypass the encryption.
 	net.Conn
+	// transport has the keys, and says whether plain text is accepted.
 	transport *transport
-	peer      netip.Addr
-	key       *key      // the key that the other side can decrypt with; nil for plain text
-	message   io.Reader // the message from the other side; nil until it has arrived
-	kind      byte      // the type of that message
-	release   func()
+	// peer is the IP address of the other side, which selects the key.
+	peer netip.Addr
+	// key encrypts what this side writes, and is nil for plain text. It becomes the key of a
+	// received message.
+	key *key
+	// message is the message from the other side. It is nil until that has arrived.
+	message io.Reader
+	// kind is the first byte of that message, which is its type.
+	kind byte
+	// release gives an incoming connection's place in its connLimit back. It may be called twice.
+	release func()
 }
 
 func (t *transport) newStream(conn net.Conn, peer netip.Addr) *stream {
@@ -124,11 +132,17 @@ func (s *stream) Close() error {
 
 // connLimit bounds the connections that other hosts have opened, in total and per address.
 type connLimit struct {
-	maxAll, maxOne int
+	// maxAll limits the open connections from all addresses together.
+	maxAll int
+	// maxOne limits the open connections from one address.
+	maxOne int
 
-	mu    sync.Mutex
+	// mu guards total and open.
+	mu sync.Mutex
+	// total counts the connections that are acquired and not released.
 	total int
-	open  map[netip.Addr]int
+	// open counts them by address. An address without connections has no entry.
+	open map[netip.Addr]int
 }
 
 func newConnLimit(all, one int) *connLimit {

@@ -30,21 +30,37 @@ const (
 // transport sends and receives for memberlist. The transport does the encryption, because memberlist cannot use a different key for each member.
 // Messages that are not from a member never reach memberlist.
 type transport struct {
+	// keyring encrypts and decrypts all messages.
 	*keyring
+	// logger gets refused packets and connections, and the errors of sockets.
 	logger log.Logger
+	// config is the configuration of memberlist, for the address, the timeouts and the rules of
+	// encryption.
 	config *memberlist.Config
-	paths  *paths
+	// paths gets the results of attempts to reach other speakers.
+	paths *paths
 
-	udp       *net.UDPConn
-	datagrams datagram.Socket // wraps udp
-	tcp       *net.TCPListener
-	packets   chan *memberlist.Packet
-	streams   chan net.Conn
+	// udp is the socket for packets. It is nil until open.
+	udp *net.UDPConn
+	// datagrams sends and receives on udp.
+	datagrams datagram.Socket
+	// tcp accepts the connections of other hosts. It is nil until open.
+	tcp *net.TCPListener
+	// packets hands each decrypted packet to memberlist.
+	packets chan *memberlist.Packet
+	// streams hands a connection to memberlist once its first message has been accepted.
+	streams chan net.Conn
+	// strangers limits the connections from addresses that have not used a key yet.
 	strangers *connLimit
-	members   *connLimit
-	held      atomic.Int32    // the number of open connections from guards
-	closed    context.Context // is canceled when memberlist calls Shutdown
-	close     context.CancelFunc
+	// members limits the connections from addresses that have.
+	members *connLimit
+	// held counts the open connections from guards. Those above maxHeld are closed at once.
+	held atomic.Int32
+	// closed is canceled when memberlist calls Shutdown.
+	closed context.Context
+	// close cancels that context.
+	close context.CancelFunc
+	// listening counts the goroutines that read from sockets. Shutdown waits for them.
 	listening sync.WaitGroup
 }
 

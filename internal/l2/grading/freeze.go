@@ -19,9 +19,12 @@ const (
 
 // freeze is what is known about the programs of a node whose speaker is silent.
 type freeze struct {
+	// frozen means that kube-proxy has hung for the freezeTime. Any other result resets it.
 	frozen bool
-	// askedAt is the time of the last question to kube-proxy, and hangsSince that of the first missing answer.
-	askedAt, hangsSince liveness.Time
+	// askedAt is the time of the last question to kube-proxy.
+	askedAt liveness.Time
+	// hangsSince is when the first of the missing answers in a row was noticed, or 0.
+	hangsSince liveness.Time
 }
 
 // updateFreeze reports whether the programs of another node hang. It asks its kube-proxy while its speaker is silent.

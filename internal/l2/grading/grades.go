@@ -23,16 +23,21 @@ type Grades struct {
 	// Nodes has this node, and the other nodes that forward packets. Without gossip, it has all Nodes, but only the signs of this one.
 	// It is replaced as a whole, so readers may keep it.
 	Nodes fitness.Nodes
-	// Gossips means that the signs of the other nodes are known. Older means that some speaker is of MetalLB.
-	Gossips, Older bool
+	// Gossips means that gossip is on, so the signs of the other nodes are known.
+	Gossips bool
+	// Older means that a node with a speaker of MetalLB forwards packets. All speakers then elect
+	// as that one does.
+	Older bool
 	// WithoutAPI lists the other nodes whose speakers say that they have lost the API server, sorted.
 	WithoutAPI []lb.NodeName
 }
 
 // Result is the result of an update.
 type Result struct {
-	// Regraded means that the Grades have changed, apart from WithoutAPI. Matters means that an election may now have another result.
-	Regraded, Matters bool
+	// Regraded means that the Grades have changed, apart from WithoutAPI.
+	Regraded bool
+	// Matters means that an election may now have another result.
+	Matters bool
 	// AskProxies are the nodes for which the Grader needs a call of ProxyAnswered.
 	AskProxies []liveness.Peer
 	// Next is the time of the next update, if nothing changes earlier.
@@ -41,13 +46,21 @@ type Result struct {
 
 // Grader holds the history of the nodes. It is not safe for concurrent use.
 type Grader struct {
+	// withoutProxies means that the nodes have no kube-proxy to ask. It never changes.
 	withoutProxies bool
-	now            liveness.Time
-	out            Result
-	grades         Grades
+	// now is the time of the present update.
+	now liveness.Time
+	// out collects the result of the present update.
+	out Result
+	// grades is the result of the last update.
+	grades Grades
 
-	own     ownSigns
+	// own holds the signs of this node.
+	own ownSigns
+	// records holds the history of each node's signs. SetNodes forgets the nodes that are gone.
 	records map[lb.NodeName]*fitness.Record
+	// freezes has an entry for each node whose kube-proxy has been asked. It is deleted when a
+	// speaker runs there again, or the node stops forwarding.
 	freezes map[lb.NodeName]freeze
 	// unavailable has an entry for each Node: its condition NetworkUnavailable.
 	unavailable map[lb.NodeName]bool

@@ -13,10 +13,15 @@ const firstResultTime = 30 * time.Second
 
 // ownSigns holds the signs of this node.
 type ownSigns struct {
-	// checked is what the checks show. "told" is what this speaker says about its node.
-	checked, told fitness.Signs
+	// checked is what the checks of this node show, as of the last SetChecked.
+	checked fitness.Signs
+	// told is what this speaker says about its node, as of the last OwnSigns. It adds the inherited
+	// signs to the checked ones.
+	told fitness.Signs
 	// inherited is what the previous speaker of this node said last, as far as that still counts.
-	inherited   fitness.Signs
+	inherited fitness.Signs
+	// inheritedAt is when another speaker last sent the predecessor's signs, or 0. The
+	// firstResultTime counts from it.
 	inheritedAt liveness.Time
 }
 

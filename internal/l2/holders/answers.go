@@ -22,10 +22,15 @@ const (
 type burst struct {
 	// nextHop is the node that the burst points clients to, or "" if it was cut short.
 	nextHop lb.NodeName
-	began   Time
-	number  uint32
-	// unfinished: it has ended no holds yet. linkWorked: the link has worked since it began.
-	unfinished, linkWorked bool
+	// began is when the burst started. It starts again when a suspect link begins to work.
+	began Time
+	// number counts this node's bursts for the address. A new number makes the responder send one.
+	number uint32
+	// unfinished means that the burst has ended no holds yet, because its frames may not have got
+	// through.
+	unfinished bool
+	// linkWorked means that frames could reach the clients when the burst was last looked at.
+	linkWorked bool
 }
 
 // chooseOwner returns the elected node, unless this one has to yield to another (rule 6).

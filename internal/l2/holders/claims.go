@@ -24,14 +24,17 @@ const (
 
 // Claim is a speaker's own account of its role for one address. The zero value is not sent.
 type Claim struct {
-	// Hold is the hold of the sender's node. CannotServe means that its clients have no service.
-	Hold        Hold `json:"hold,omitempty"`
+	// Hold says whether clients have the MAC address of the sender's node.
+	Hold Hold `json:"hold,omitempty"`
+	// CannotServe means that the sender is a holder, but that its clients have no service.
 	CannotServe bool `json:"fails,omitempty"`
 	// Terms counts how often a holder has been the owner. It reveals a term that began and ended
 	// between two ClaimSets.
 	Terms uint32 `json:"terms,omitempty"`
-	// Only an owner sets NextHop, the node whose MAC address it gives out, and Holders, sorted.
-	NextHop lb.NodeName   `json:"gives,omitempty"`
+	// NextHop is the node whose MAC address the sender gives out. Only an owner sets it. It has
+	// nothing to do with the next hop of BGP.
+	NextHop lb.NodeName `json:"gives,omitempty"`
+	// Holders lists the nodes that may have clients, sorted. Only an owner sets it.
 	Holders []lb.NodeName `json:"holders,omitempty"`
 }
 
@@ -44,10 +47,11 @@ func (w Claim) isZero() bool { return w.equal(Claim{}) }
 
 // ClaimSet holds all claims of a speaker. ClaimSets may be repeated or reordered.
 type ClaimSet struct {
-	// Seq counts the changes of the claims in one incarnation of the sender. Ack is the last Seq
-	// that the sender has got from the receiver.
-	Seq    uint32       `json:"seq"`
-	Ack    uint32       `json:"read,omitempty"`
+	// Seq counts the changes of the claims in one incarnation of the sender.
+	Seq uint32 `json:"seq"`
+	// Ack is the last Seq that the sender has got from the receiver.
+	Ack uint32 `json:"read,omitempty"`
+	// Groups holds all claims. An address that is missing here has none any more.
 	Groups []ClaimGroup `json:"words,omitempty"`
 	// Snapshot is only for a speaker that starts.
 	Snapshot *Snapshot `json:"memory,omitempty"`
@@ -55,19 +59,25 @@ type ClaimSet struct {
 
 // ClaimGroup lists the addresses with the same Claim.
 type ClaimGroup struct {
+	// Claim applies to each of the addresses.
 	Claim
+	// Addresses is sorted.
 	Addresses []netip.Addr `json:"addresses"`
 }
 
 // Snapshot lists the holds of other nodes, as the sender knows them.
 type Snapshot struct {
+	// Groups has an element for each node and kind of hold, except for the sender's node.
 	Groups []HoldGroup `json:"holds,omitempty"`
 }
 
 // HoldGroup lists the addresses for which a node has the same hold.
 type HoldGroup struct {
-	Node      lb.NodeName  `json:"node"`
-	Hold      Hold         `json:"hold"`
+	// Node is the holder.
+	Node lb.NodeName `json:"node"`
+	// Hold is how certain it is that clients use that node. It is never None.
+	Hold Hold `json:"hold"`
+	// Addresses is sorted.
 	Addresses []netip.Addr `json:"addresses"`
 }
 
@@ -85,10 +95,14 @@ func (s *ClaimSet) Validate() error {
 
 // speaker is what the current speaker of another node has sent.
 type speaker struct {
-	// seq and "ack" are the highest values received.
-	seq, ack uint32
-	groups   []ClaimGroup
-	// snapshot is nil once this speaker has started.
+	// seq is the highest ClaimSet.Seq received. A ClaimSet with a lower one is dropped.
+	seq uint32
+	// ack is the highest ClaimSet.Ack received. It shows which of this node's claims the speaker
+	// knows.
+	ack uint32
+	// groups are the claims of the last ClaimSet. They show which claims the next one withdraws.
+	groups []ClaimGroup
+	// snapshot is the last Snapshot received. It is nil once this node's speaker has started.
 	snapshot *Snapshot
 }
 

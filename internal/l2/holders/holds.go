@@ -10,13 +10,17 @@ import (
 
 // address is the state of one address. All speakers track it, so a failover waits for no message.
 type address struct {
+	// addr is the key in Table.all, and never changes.
 	addr netip.Addr
 	// exists means that a Service has the address.
 	exists bool
 	// entries ends with the node that got new clients last.
 	entries []entry
-	// owner is the last known owner, and "active" the node that gets new clients.
-	owner, active lb.NodeName
+	// owner is the owner as of the last reconciliation, or "" if there was none.
+	owner lb.NodeName
+	// active is the node that gets new clients, as far as this speaker knows. It differs from the
+	// owner while that gives out another node's MAC address. A change restarts the drain time.
+	active lb.NodeName
 	// drainStart is when a node last began or stopped getting new clients.
 	drainStart Time
 	// claimSeq is the Seq of the first ClaimSet with this speaker's current claim.
@@ -26,29 +30,49 @@ type address struct {
 	implied bool
 	// terms counts how often this node has become the owner.
 	terms uint32
-	// gratuitousFrom has just sent a gratuitous frame. yieldTo overrides this node's election.
-	gratuitousFrom, yieldTo lb.NodeName
+	// gratuitousFrom is a node that has just sent a gratuitous frame. The next reconciliation
+	// clears it.
+	gratuitousFrom lb.NodeName
+	// yieldTo is the node to which this one yields although it has elected itself (rule 6), or "".
+	yieldTo lb.NodeName
 
-	// answer is how this node answers. A previous owner answers broadcasts until overlapEnds.
-	answer      lb.Announcement
+	// answer is how this node answers since the last reconciliation. It is zero if the node does
+	// not.
+	answer lb.Announcement
+	// overlapEnds is the time until which this node answers broadcasts after it has stopped being
+	// the owner.
 	overlapEnds Time
-	burst       burst
+	// burst is this node's last burst for the address.
+	burst burst
 
+	// due is the first deadline that the last reconciliation has set, or Never.
 	due Time
-	// tracked: the address is in Table.transitions. Due removes it once inTransition is false.
-	queued, inTransition, tracked bool
+	// queued means that the address waits for a reconciliation, so it is not queued twice.
+	queued bool
+	// inTransition means that the last reconciliation has left something to do or to wait for.
+	inTransition bool
+	// tracked means that the address is in Table.transitions. Due removes it once inTransition is
+	// false.
+	tracked bool
 }
 
 // entry is about one node. The hold follows the claim, except that it can begin earlier (rules 1
 // and 7) and end earlier (rules 3 and 4).
 type entry struct {
+	// node is this node or another one. An address has at most one entry for it.
 	node lb.NodeName
+	// hold says whether clients may have the node's MAC address. With None and no claim, the entry
+	// is deleted.
 	hold Hold
 	// claim is the last claim of the node's speaker. It is zero for this node.
 	claim Claim
-	// unapplied: the claim has not raised the hold yet. That waits until the node is reachable.
-	unapplied, wasUnreachable bool
-	// presumed: the node is elected, but has not claimed ownership yet.
+	// unapplied means that the claim has not raised the hold yet. That waits until the node is
+	// reachable.
+	unapplied bool
+	// wasUnreachable means that the last reconciliation found the node unreachable. When it
+	// returns, its claim raises the hold again.
+	wasUnreachable bool
+	// presumed means that the node is elected, but has not claimed ownership yet.
 	presumed bool
 }
 
@@ -157,10 +181,15 @@ func (a *address) isOwnedAlone() bool {
 
 // reconciler is one application of the rules to an address.
 type reconciler struct {
+	// address is the state that the rules read and change.
 	*address
+	// Situation holds the facts, and is only read.
 	*Situation
-	table  *Table
-	now    Time
+	// table has this node's last claim, and the acknowledgements of the other speakers.
+	table *Table
+	// now is the time of the step.
+	now Time
+	// result is filled in while the rules are applied.
 	result Result
 }
 

@@ -16,16 +16,21 @@ const Never = Time(math.MaxInt64)
 
 // Situation is the input for one address. The zero value is an address that no Service has.
 type Situation struct {
+	// Exists means that some Service has the address.
 	Exists bool
-	// Owner is the elected node, or "". Forwarder should get the clients: it is the owner, unless
-	// that has no pod for them.
-	Owner, Forwarder lb.NodeName
-	// Announces means that this node is the owner, and has a link to answer on. Links is nil for all links.
+	// Owner is the elected node, or "".
+	Owner lb.NodeName
+	// Forwarder is the node that should get the clients. It is the owner, unless that has no pod
+	// for them, and "" if no node can serve them.
+	Forwarder lb.NodeName
+	// Announces means that this node is the owner, and has a link to answer on.
 	Announces bool
-	Links     []string
+	// Links names the links on which this node may answer as the owner. It is nil for all links.
+	Links []string
 	// ProxyPending means that this node is the owner, but its kube-proxy does not forward yet.
 	ProxyPending bool
-	DrainTime    time.Duration
+	// DrainTime is how long other holders may keep their clients before a burst moves them.
+	DrainTime time.Duration
 
 	// LinkSuspect means that clients may not receive what this node sends.
 	LinkSuspect bool
@@ -40,18 +45,24 @@ type Situation struct {
 
 // Node is what this speaker knows about a node, with regard to one address.
 type Node struct {
+	// Name identifies the node within Situation.Nodes.
 	Name lb.NodeName
 	// SpeakerUp means that its speaker runs, so that its last claim is valid.
 	SpeakerUp bool
-	// Reachable means that packets of clients reach the node, and Serves that they reach a pod.
-	Reachable, Serves bool
+	// Reachable means that packets of clients reach the node.
+	Reachable bool
+	// Serves means that these packets also reach a pod.
+	Serves bool
 	// Stale means that its speaker has lost the API server, and may have missed changes.
 	Stale bool
 	// StandInUntil is the time until which its clients may broadcast requests, because their
 	// unicast requests got no answer. It is Never while no speaker answers there.
 	StandInUntil Time
-	// NewMAC means that its MAC address has just changed, and UnknownMAC that this node lacks it.
-	NewMAC, UnknownMAC bool
+	// NewMAC means that its MAC address has just changed. It is true for only one step.
+	NewMAC bool
+	// UnknownMAC means that this node does not know that node's MAC address, and cannot give it
+	// out.
+	UnknownMAC bool
 }
 
 func (s *Situation) node(name lb.NodeName) Node {
@@ -64,10 +75,12 @@ func (s *Situation) node(name lb.NodeName) Node {
 // Result is what follows from a Situation.
 type Result struct {
 	// Answer is how this node answers. Its Address is invalid if the node does not answer.
-	Answer  lb.Announcement
+	Answer lb.Announcement
+	// Changed means that Answer differs from the one before.
 	Changed bool
-	// Burst means that the answer starts a burst. Failed is a holder that has made it necessary, or "".
-	Burst  bool
+	// Burst means that the answer starts a burst.
+	Burst bool
+	// Failed is a holder whose clients need a burst, or "".
 	Failed lb.NodeName
 	// GainedFrom is the node that had the address, if this node has just become its owner.
 	GainedFrom lb.NodeName

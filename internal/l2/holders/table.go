@@ -15,22 +15,35 @@ const sendDelay, sendDelayPerAddress = 200 * time.Millisecond, 100 * time.Micros
 
 // Table holds what one speaker knows about the holders of all addresses. It is not safe for concurrent use.
 type Table struct {
-	self           lb.NodeName
+	// self is the name of this node.
+	self lb.NodeName
+	// linkDetectTime is how long a link must work during a burst before the burst ends other holds.
 	linkDetectTime time.Duration
-	started        bool
+	// started is set by Start. From then on, snapshots are ignored.
+	started bool
 
+	// all holds the addresses that a Service has, or that some speaker still claims.
 	all map[netip.Addr]*address
-	// queue holds the addresses to reconcile, and "transitions" those with a deadline or a holder
-	// besides the owner. "due" is the first deadline.
-	queue, transitions []*address
-	due                Time
+	// queue holds the addresses that the next call of Due returns.
+	queue []*address
+	// transitions holds the addresses with a deadline, or with a holder besides the owner.
+	transitions []*address
+	// due is the first deadline of the transitions, or Never. It may be too early, but never too
+	// late.
+	due Time
 
+	// speakers has an entry for each other speaker from its first ClaimSet until Forget.
 	speakers map[lb.NodeName]*speaker
-	// seq counts the changes of ownClaims. "groups" caches their wire format, as of groupsSeq.
-	ownClaims      map[netip.Addr]Claim
-	seq, groupsSeq uint32
-	groups         []ClaimGroup
-	sendAt         Time
+	// ownClaims holds this speaker's claims, as of the last reconciliation of each address.
+	ownClaims map[netip.Addr]Claim
+	// seq counts the changes of ownClaims, and is sent as ClaimSet.Seq.
+	seq uint32
+	// groupsSeq is the value of seq for which the groups were built.
+	groupsSeq uint32
+	// groups caches ownClaims in the form in which they are sent.
+	groups []ClaimGroup
+	// sendAt is when the other speakers have to get the changed claims, or Never.
+	sendAt Time
 }
 
 // New returns the Table of a node. [Situation.LinkSuspect] must show a fault within linkDetectTime.

@@ -19,7 +19,8 @@ type Actions struct {
 	SpeakerProbes []Peer
 	// Publish is the new gossip metadata, unless it is nil.
 	Publish *Metadata
-	Send    []Send
+	// Send holds the messages for other speakers.
+	Send []Send
 	// Reconnected means that a partition or pause has ended. Others may have acted for this speaker.
 	Reconnected bool
 	// Rejoin asks gossip to look for missing speakers now.
@@ -27,6 +28,7 @@ type Actions struct {
 	// Nodes replaces the addresses of the other nodes, unless it is nil. It asks for the event [Neighbors].
 	Nodes []NodeAddress
 
+	// Notes are the lines that this step adds to the log.
 	Notes []Note
 	// StatusChanged means that [Tracker.Status] has changed, apart from Pinged and the counters.
 	StatusChanged bool
@@ -45,22 +47,29 @@ func (a *Actions) reset() {
 
 // NodeAddress is an address of another node.
 type NodeAddress struct {
+	// Node is the node that has the address.
 	Node lb.NodeName
+	// Addr is its gossip address, or its address in one of its networks.
 	Addr netip.Addr
 }
 
 // Send is a Notice, which may be lost, or a State, which needs TCP and has one receiver.
 type Send struct {
-	To     []Peer
+	// To lists the receivers.
+	To []Peer
+	// Notice is the message if State is nil.
 	Notice Notice
-	State  *State
+	// State is nil if the message is a Notice.
+	State *State
 }
 
 // Note is a line for the log.
 type Note struct {
+	// Text is a constant message, without values.
 	Text string
-	// Node and Link are empty if the note is not about another node or a link.
+	// Node is the other node that the note is about, or "".
 	Node lb.NodeName
+	// Link is the link of this node that the note is about, or "".
 	Link string
 }
 

@@ -12,8 +12,9 @@ type Event interface{ apply(*Tracker) }
 
 // Cluster is what the Tracker has to know of the objects in Kubernetes.
 type Cluster struct {
-	// Nodes is sorted by name.
+	// Nodes holds all Node objects, sorted by name.
 	Nodes []lb.Node
+	// Pools are the address pools. They show which networks may have clients.
 	Pools []lb.Pool
 	// Tolerance is how long the other nodes should wait for this node while it is silent.
 	Tolerance time.Duration
@@ -27,7 +28,9 @@ type NotForwarding []string
 
 // Peer is the speaker of a node, with its gossip address.
 type Peer struct {
+	// Name is the name of the Kubernetes node.
 	Name lb.NodeName
+	// Addr is the address and port on which its speaker listens for gossip.
 	Addr netip.AddrPort
 }
 
@@ -39,12 +42,15 @@ type Searched struct{}
 
 // Member is a speaker that gossip has found, or whose metadata has changed.
 type Member struct {
+	// Peer names the speaker, and has its present gossip address.
 	Peer
+	// Metadata is what the speaker publishes. A State may have brought a newer version already.
 	Metadata Metadata
 }
 
 // Gone is a speaker that gossip has lost.
 type Gone struct {
+	// Name is the node of that speaker.
 	Name lb.NodeName
 	// Silent estimates how long the speaker has not replied.
 	Silent time.Duration
@@ -60,6 +66,7 @@ type Pong lb.NodeName
 type Target struct {
 	// Link is the index of the link to use, or 0 to follow the routes.
 	Link int
+	// Addr is the IP address that has to reply.
 	Addr netip.Addr
 	// MAC is the destination of an ARP probe for Addr, or zero for an ICMP echo request.
 	MAC lb.MAC

@@ -11,11 +11,17 @@ import (
 type Health struct {
 	// SpeakerUp means that the node's speaker answers ARP and NDP, in the networks of Report.
 	SpeakerUp bool
-	Report    plan.Report
-	// Forwards means that its kernel forwards packets, in the networks ForwardsIn (nil if unknown).
-	Forwards   bool
+	// Report lists the networks in which the node is a candidate, and those that it has lost. For
+	// another node, a link also counts as lost if it fails the pings of this one.
+	Report plan.Report
+	// Forwards means that the node's kernel forwards packets. It stays true for a while without a
+	// speaker, so that a restart moves no client.
+	Forwards bool
+	// ForwardsIn lists the networks in which the node forwards packets. It is nil if they are
+	// unknown.
 	ForwardsIn []lb.Network
-	// Older means that the speaker has no incarnation, and sends no States.
+	// Older means that the running speaker publishes no signs, like that of MetalLB. It has no
+	// incarnation, and sends no States.
 	Older bool
 }
 
@@ -27,7 +33,7 @@ func (s Health) equal(o Health) bool {
 	return sameSpeaker && sameKernel && sameNetworks && sameProblems
 }
 
-// improvesOn reports whether a node may win an election that it lost with its earlier Standing.
+// improvesOn reports whether a node may win an election that it lost with its earlier Health.
 func (s Health) improvesOn(earlier Health) bool {
 	if s.Forwards && !earlier.Forwards {
 		return true

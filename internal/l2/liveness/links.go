@@ -52,68 +52,112 @@ const (
 )
 
 type ownLinks struct {
-	// resyncing: this node waits for the States of the others. See resync.go.
-	resyncing   bool
+	// resyncing means that this node waits for the States of the others. See resync.go.
+	resyncing bool
+	// resyncStart is when the last resync began. A resync lasts at least two ping intervals.
 	resyncStart Time
 	// resumedAt is when this process last resumed after a pause.
 	resumedAt Time
-	// all is the last event Links. "known" is the time of the first.
-	all          []lb.Link
+	// all is the last event Links, including the links that are unusable.
+	all []lb.Link
+	// firstLinksAt is the time of the first event Links, or 0. The speaker does not start before
+	// it.
 	firstLinksAt Time
 	// links are those that are usable, or only lack a carrier.
 	links []*link
 	// tunnel stands for the gossip link if that is none of the links above, as with a VPN. Only
 	// pings show its state, so it is never down or blocked.
 	tunnel *link
+	// gossip is the link that has the gossip address or had it last, or else the tunnel. It is nil
+	// until the paths are first built.
 	gossip *link
 	// removed holds former addresses, each with the time at which it is forgotten.
-	removed         map[netip.Addr]Time
-	hosts, gateways []netip.Addr
-	fastPingsUntil  Time
-	pathsStale      bool
-	// macs and nodes are the last values of Actions.MACs and Actions.Nodes. newNeighbor means that
-	// the kernel has just resolved a node.
-	macs        []lb.Neighbor
-	nodes       []NodeAddress
+	removed map[netip.Addr]Time
+	// hosts are other machines from the last event Neighbors. They get pings if few nodes do.
+	hosts []netip.Addr
+	// gateways are the default gateways from the last event Neighbors, for the Status.
+	gateways []netip.Addr
+	// fastPingsUntil is the time until which pings are neither spaced nor throttled. Each change in
+	// the state of a path or link moves it forward.
+	fastPingsUntil Time
+	// pathsStale means that an input of the paths has changed, so the next update builds them
+	// again.
+	pathsStale bool
+	// macs is the last value of Actions.MACs, which is only set again if it differs.
+	macs []lb.Neighbor
+	// nodes is the last value of Actions.Nodes.
+	nodes []NodeAddress
+	// newNeighbor means that the kernel may have just resolved a node. The next list of nodes goes
+	// out even if it is unchanged, so that the caller reads the neighbor table again.
 	newNeighbor bool
 
-	signs, label  string
+	// signs is the text of this node's signs from the last UpdateSelf. It is not published while
+	// the gossip link is down.
+	signs string
+	// label is the value for Metadata.Label, from the last UpdateSelf.
+	label string
+	// notForwarding is the last event NotForwarding.
 	notForwarding []string
-	omitted       []lb.Network
-	// capacity caches how many networks of sizedMeta fit into gossip metadata.
+	// omitted lists the networks that did not fit into gossip metadata at the last update.
+	omitted []lb.Network
+	// sizedMeta is the Metadata for which capacity was last computed.
 	sizedMeta Metadata
-	capacity  int
-	// witnessSince is the time since which this node is connected well enough to report others.
+	// capacity caches how many networks of sizedMeta fit into gossip metadata.
+	capacity int
+	// witnessSince is the time since which this node is connected well enough to report others. It
+	// is Never while the fault may be here.
 	witnessSince Time
-	silences     []lb.Silence
+	// silences holds this speaker's reports about other nodes as of the last update, for the
+	// Status.
+	silences []lb.Silence
 }
 
 // link is a link of this node.
 type link struct {
+	// Link is the link as the last event Links has described it.
 	lb.Link
+	// state changes in updates, as the comment of linkState shows.
 	state linkState
 	// until ends the states blocked and recovering, or in the state up the recovery from a silence.
 	until Time
-	// networks are as of the last carrier. One whose address has gone stays until renewalEnds.
-	networks    []lb.Network
+	// networks are the link's networks as of its last carrier. One whose address has gone stays for
+	// the renewalTime.
+	networks []lb.Network
+	// renewalEnds is when a network whose address has gone is given up. It is 0 if none has gone.
 	renewalEnds Time
-	// servesPool: the link is unnumbered, but clients of some pool may be on it.
-	hadCarrier, servesPool bool
+	// hadCarrier becomes true when the link first leaves the state down, and stays true. An
+	// unnumbered link that never had carrier may be a spare port.
+	hadCarrier bool
+	// servesPool means that the link is unnumbered, but clients of some pool may be on it. Updates
+	// take that from Demand.UnnumberedLinks.
+	servesPool bool
 
-	// paths lead to nodes and hosts. "hosts" holds the latter while the paths are found again.
-	paths, hosts []*path
-	sampleIndex  int // the last path that was pinged because it was its turn
-	unsent       bool
-	// throttledPings counts the throttled ARP pings, and throttledAt is the time of the last.
+	// paths lead to the nodes, beginning with the next one by name, and then to the hosts.
+	paths []*path
+	// hosts keeps the paths to hosts while rebuildPaths runs, so that their state survives.
+	hosts []*path
+	// sampleIndex is the index of the last path that was pinged because it was its turn.
+	sampleIndex int
+	// unsent means that a ping of this round could not be sent. The lack of replies then does not
+	// prolong a silence. The end of the round resets it.
+	unsent bool
+	// throttledPings counts the throttled ARP pings. Every second one prefers watched or silent
+	// paths.
 	throttledPings int
-	throttledAt    Time
-	// replied: a node or host has replied in this round.
-	replied       bool
+	// throttledAt is the time of the last throttled ARP ping. The next waits for [lb.ARPPingPause].
+	throttledAt Time
+	// replied means that a node or host has replied in this round.
+	replied bool
+	// nodeRepliedAt is the time of the last reply of any node, or 0 if none has ever replied.
 	nodeRepliedAt Time
-	// silentRounds counts the rounds in a row without any reply, from silentSince on.
+	// silentRounds counts the rounds in a row in which a reply was expected, and none came. Any
+	// reply resets it.
 	silentRounds int
-	silentSince  Time
-	// suspect: clients may not receive what this node sends here, or the link has just recovered.
+	// silentSince is when the first of the silentRounds began. It is out of date while there are
+	// none.
+	silentSince Time
+	// suspect means that clients may not receive what this node sends here, or the link has just
+	// recovered.
 	suspect bool
 }
 

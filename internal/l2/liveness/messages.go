@@ -17,40 +17,54 @@ import (
 // Metadata is what a speaker publishes in gossip. It lists the networks that a node serves, not
 // those that it lacks, so it is already correct when a user adds a pool.
 type Metadata struct {
+	// Unusable means that the speaker is no candidate in any network: it starts, or no link is up.
 	Unusable bool `json:"unusable,omitempty"`
-	// Signs (the results of health checks) and Label are opaque here. An older speaker has no signs.
+	// Signs holds the results of the node's health checks, in a text that is opaque here. It is
+	// empty for a speaker of MetalLB.
 	Signs string `json:"signs,omitempty"`
-	// Networks is nil if the speaker is unusable, or its networks are unknown.
+	// Networks lists the networks in which the node is a candidate. It is nil if the speaker is
+	// unusable, or its networks are unknown.
 	Networks []lb.Network `json:"networks,omitempty"`
-	Label    string       `json:"label,omitempty"`
-	// Incarnation identifies the speaker process, and has no order. Seq counts the changes of its
-	// Metadata and Details.
+	// Label is a short text that a program without a cluster publishes for its own use. It is
+	// opaque here, and empty for speakers.
+	Label string `json:"label,omitempty"`
+	// Incarnation identifies the speaker process, and has no order. It is 0 for a speaker of
+	// MetalLB.
 	Incarnation uint32 `json:"run,omitempty"`
-	Seq         uint32 `json:"seq,omitempty"`
+	// Seq counts the changes of the Metadata and Details within one incarnation.
+	Seq uint32 `json:"seq,omitempty"`
 }
 
 // Notice is sent directly to other speakers. It has only one of these subjects.
 type Notice struct {
-	// Leaving is a speaker that stops. Returns is true if it expects a new speaker to start on its node.
-	Leaving  lb.NodeName `json:"leaving,omitempty"`
-	Restarts bool        `json:"returns,omitempty"`
-	// Crashed is a speaker on a working node that has exited, or has hung for the time Silent.
-	Crashed lb.NodeName   `json:"crashed,omitempty"`
-	Silent  time.Duration `json:"silent,omitempty"`
-	// Suspect is a node's address that does not reply to the speaker From, which asks for indirect
-	// pings. Refuted is an address that does reply to some speaker.
-	Suspect netip.Addr  `json:"check,omitzero"`
-	From    lb.NodeName `json:"from,omitempty"`
-	Refuted netip.Addr  `json:"works,omitzero"`
+	// Leaving is the node of a speaker that stops in the normal way. That speaker sends the notice.
+	Leaving lb.NodeName `json:"leaving,omitempty"`
+	// Restarts goes with Leaving, and means that a new speaker is expected to start on the node.
+	Restarts bool `json:"returns,omitempty"`
+	// Crashed is a working node whose speaker has exited or hangs, as the sender has found.
+	Crashed lb.NodeName `json:"crashed,omitempty"`
+	// Silent goes with Crashed, and says how long the speaker has hung. It is 0 if it has exited.
+	Silent time.Duration `json:"silent,omitempty"`
+	// Suspect is an address of a node that does not reply to the sender. The receiver pings it,
+	// too.
+	Suspect netip.Addr `json:"check,omitzero"`
+	// From goes with Suspect, and names the sender, which awaits a refutation.
+	From lb.NodeName `json:"from,omitempty"`
+	// Refuted is a suspected address that does reply to some speaker.
+	Refuted netip.Addr `json:"works,omitzero"`
 }
 
 // State is what a speaker has to tell another speaker about its node.
 type State struct {
+	// From is the node of the sender.
 	From lb.NodeName `json:"from"`
-	// Request asks for the receiver's State, unless it is 0. That State repeats the number in Ack.
-	Request  uint32   `json:"ask,omitempty"`
-	Ack      uint32   `json:"answer,omitempty"`
+	// Request asks for the receiver's State, unless it is 0. It grows with each new sync.
+	Request uint32 `json:"ask,omitempty"`
+	// Ack repeats the Request that this State answers, or is 0.
+	Ack uint32 `json:"answer,omitempty"`
+	// Metadata is what the sender publishes now. It may arrive sooner here than by gossip.
 	Metadata Metadata `json:"report"`
+	// Details are the other facts about the sender's node, as of Metadata.Seq.
 	Details
 	// Broken lists the paths on which the receiver has stopped replying.
 	Broken []LinkPair `json:"broken,omitempty"`
@@ -61,25 +75,32 @@ type Details struct {
 	// Starting means that the speaker takes no part in elections yet.
 	Starting bool `json:"starting,omitempty"`
 	// Recovering lists the networks in which the node forwards packets, but is no candidate yet.
-	Recovering []lb.Network  `json:"recovering,omitempty"`
-	Lost       []lb.Network  `json:"lost,omitempty"`
-	Links      []Link        `json:"links,omitempty"`
-	Tolerance  time.Duration `json:"tolerance,omitempty"`
+	Recovering []lb.Network `json:"recovering,omitempty"`
+	// Lost lists the networks of the links that do not work, and may have clients.
+	Lost []lb.Network `json:"lost,omitempty"`
+	// Links lists the links that have had carrier or are lost, with their MAC addresses.
+	Links []Link `json:"links,omitempty"`
+	// Tolerance is how long the other nodes should wait for this node while it is silent.
+	Tolerance time.Duration `json:"tolerance,omitempty"`
 	// Ports are the MAC addresses of the ports of bonds. Some modes of bonding give them out.
 	Ports []lb.MAC `json:"ports,omitempty"`
 }
 
 // Link is a link of a node.
 type Link struct {
+	// Name is the name of the interface on that node.
 	Name string `json:"name"`
-	MAC  lb.MAC `json:"mac"`
+	// MAC is its present MAC address, which a stand-in gives out to clients.
+	MAC lb.MAC `json:"mac"`
 	// LinkLocal is set only for a link without another address.
 	LinkLocal netip.Addr `json:"linkLocal,omitzero"`
 }
 
 // LinkPair names the links at both ends of a path.
 type LinkPair struct {
-	Sender   string `json:"sender"`
+	// Sender is the link on the node that sends the State.
+	Sender string `json:"sender"`
+	// Receiver is the link on the node that gets the State.
 	Receiver string `json:"receiver"`
 }
 

@@ -18,8 +18,12 @@ const (
 )
 
 type pace struct {
-	// resting: all nodes and links are healthy. idle: also, a failure would concern no Service.
-	resting, idle bool
+	// resting means that all nodes and links are healthy, so rounds may be further apart. Each step
+	// decides that again.
+	resting bool
+	// idle means that the speaker rests, and that a failure would concern no Service. Only new
+	// paths then get a ping.
+	idle bool
 	// interval is the time from the beginning of a round to that of the next one.
 	interval time.Duration
 }

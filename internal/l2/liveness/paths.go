@@ -16,20 +16,28 @@ const (
 
 // path leads from a link of this node to a link of another node, or to a host.
 type path struct {
+	// Target is where the pings go, and identifies their replies.
 	Target
+	// link is the link of this node at which the path begins.
 	link *link
-	// node is nil for a host. "far" is the name of its link, or "" if that is unknown.
-	node       *node
+	// node is the node at the remote end, or nil for a host.
+	node *node
+	// remoteLink is the name of that node's link, or "" if it is unknown.
 	remoteLink string
 	// id names the remote end in messages.
 	id netip.Addr
 	// network is invalid if the two ends share no network.
 	network netip.Prefix
-	// routed: the path crosses a router, to the gossip address of a node with no shared network.
+	// routed means that the path crosses a router, to the gossip address of a node with no shared
+	// network.
 	routed bool
-	// watched: the path gets regular pings. secondWatcher: another node is the first watcher.
-	watched, secondWatcher bool
+	// watched means that the path gets regular pings. Each update chooses these paths again.
+	watched bool
+	// secondWatcher means that another node is the first watcher, so that this one may skip pings
+	// at rest.
+	secondWatcher bool
 
+	// pingState is carried over to the new path when the paths are built again.
 	pingState
 }
 

@@ -45,43 +45,69 @@ const (
 )
 
 type round struct {
+	// count is the number of rounds so far. Every sampleEvery rounds, further paths get a ping.
 	count int
+	// began is when the pings of the last round went out.
 	began Time
-	open  bool
+	// open means that the round waits for replies. Its misses are counted when it ends.
+	open bool
 	// next is the time at which the round ends, or the next one begins.
 	next Time
-	// immediate: the next round follows at once.
+	// immediate means that the next round follows at once.
 	immediate bool
 }
 
 // pingState is what the pings on a path have shown.
 type pingState struct {
-	everReplied, everPinged bool
-	// filtered: the path replied until a firewall began to drop the pings to its node.
+	// everReplied means that the path has replied, or that the other node says that it used to
+	// work. Only such a path can fail. It is reset if a firewall begins to drop the pings, or a
+	// host is switched off.
+	everReplied bool
+	// everPinged is false until the first ping, which goes out in the next round at any pace.
+	everPinged bool
+	// filtered means that the path replied until a firewall began to drop the pings to its node.
 	filtered bool
 	// outstanding means that the ping of this round has no reply yet.
 	outstanding bool
-	// missed counts the missed pings in a row. silentSince is the time of the first.
-	missed      int
+	// missed counts the missed pings in a row. A reply resets it, and so does the return of the
+	// link.
+	missed int
+	// silentSince is when the first of the missed pings was sent, or 0. The timeout counts from it.
 	silentSince Time
-	pingedAt    Time
+	// pingedAt is when the last ping was sent.
+	pingedAt Time
 
-	// indirectPings is the number of pings left for a suspicion. The requesters await the result.
+	// indirectPings is the number of pings left for another speaker's suspicion. Each miss uses one
+	// up. A reply, a refutation or a failure ends them.
 	indirectPings int
-	requesters    []*node
-	// suspectedAt is when any speaker last raised a suspicion. suspectedHere: this speaker did.
-	// refuted: another speaker gets replies.
-	suspectedAt            Time
-	suspectedHere, refuted bool
-	refutedAt              Time
-	// covered: no suspicion was raised for this path, because the gossip path to its node was
-	// refuted. When that ends, one more lost ping must not fail this path: its node may work.
+	// requesters are the speakers that have asked for indirect pings. The next reply sends each of
+	// them a refutation.
+	requesters []*node
+	// suspectedAt is when any speaker last raised a suspicion. It spaces this speaker's own ones.
+	suspectedAt Time
+	// suspectedHere means that this speaker has raised a suspicion since the last reply. It then
+	// has to tell all others of a refutation.
+	suspectedHere bool
+	// refuted means that another speaker gets replies from the suspect, so gossip decides about the
+	// node. A reply or a new suspicion resets it.
+	refuted bool
+	// refutedAt is when the path was last refuted. It does not fail within dampedTolerance of that,
+	// unless a new suspicion comes.
+	refutedAt Time
+	// covered means that no suspicion was raised for this path, because the gossip path to its node
+	// was refuted. When that ends, one more lost ping must not fail this path: its node may work.
 	covered bool
+	// reliability decides whether a failure of the path may be reported to the controller.
 	reliability
 
+	// failed is set after failThreshold misses and the timeout. It outlasts the first reply, until
+	// a State arrives or the holdDownTime has passed.
 	failed bool
-	// failedAt is the time of the failure, and returnedAt the time of the first reply after it.
-	failedAt, returnedAt Time
+	// failedAt is when the path last failed.
+	failedAt Time
+	// returnedAt is the time of the first reply of a failed path. It is 0 before that, and again
+	// once the path is restored or misses failThreshold pings in a row.
+	returnedAt Time
 }
 
 func (p *path) replies() bool {

@@ -21,60 +21,98 @@ const (
 
 // node is this node or another node.
 type node struct {
+	// Peer has the name, and the gossip address as of the last event Member, or else Pods.
 	Peer
-	// meta is the newest Metadata. "details" came with detailsMeta, which may be older.
-	meta, detailsMeta Metadata
-	details           Details
+	// meta is the newest Metadata, from gossip or from a State.
+	meta Metadata
+	// detailsMeta is the Metadata that came with the details. If it is older than meta, they may be
+	// out of date.
+	detailsMeta Metadata
+	// details come from the newest State of the node's speaker.
+	details Details
 	// formerIncarnation is that of the previous speaker, whose messages may still arrive.
 	formerIncarnation uint32
-	// gossipMeta is the last Metadata from gossip. incarnationAt is when meta.Incarnation changed.
-	gossipMeta    Metadata
+	// gossipMeta is the last Metadata from gossip. It has to confirm an incarnation that a State
+	// brings.
+	gossipMeta Metadata
+	// incarnationAt is when meta.Incarnation last changed. Gossip has the rejoinTime to confirm it.
 	incarnationAt Time
 	// networks are those in which the node last forwarded packets, or nil if they are unknown.
-	networks  []lb.Network
+	networks []lb.Network
+	// neighbors holds the node's MAC address on each link, from the kernel's neighbor table. An
+	// entry stays if the kernel forgets it.
 	neighbors []lb.Neighbor
-	// macsStale: contact was interrupted since the last Details. The neighbor table may know better.
+	// macsStale means that contact was interrupted since the last Details. The neighbor table may
+	// know better.
 	macsStale bool
 
-	paths      []*path
+	// paths lead to the node from the links of this one. rebuildPaths replaces the list.
+	paths []*path
+	// gossipPath is the one of the paths that leads to the gossip address. It is nil until they are
+	// built.
 	gossipPath *path
 	// failedSince estimates when the node or its speaker last stopped replying.
-	failedSince                 Time
-	nodeDamping, speakerDamping damping
+	failedSince Time
+	// nodeDamping raises the pause tolerance after the node has failed, and replied again at once.
+	nodeDamping damping
+	// speakerDamping gives the speaker more time after it was wrongly taken for crashed or hung.
+	speakerDamping damping
 
-	// signs are the newest ones. formerSigns: a new speaker starts, and they are its predecessor's.
-	signs       string
+	// signs are the last signs of the node. Those of a new speaker count only once it is usable.
+	signs string
+	// formerSigns means that a new speaker is not usable yet, so the signs are still its
+	// predecessor's.
 	formerSigns bool
 
+	// speaker says whether the node's speaker runs. It is unused for this node.
 	speaker
+	// syncState tracks the exchange of States with that speaker.
 	syncState
+	// witnessState tracks what this speaker reports to the controller about the node.
 	witnessState
+	// health is the result of the last update. The next one compares with it to find changes.
 	health Health
-	view   Node
+	// view is the node's element of View.Peers. Each update overwrites it.
+	view Node
 }
 
 // speaker holds what is known about the speaker of another node.
 type speaker struct {
-	// member: gossip lists the speaker. Until graceUntil, it is presumed alive even if not listed.
-	member     bool
+	// member means that gossip lists the speaker. The event Member sets it, and Gone resets it.
+	member bool
+	// graceUntil is the time until which the speaker is presumed alive although gossip does not
+	// list it. It is Never while the fault may be in this node's gossip link.
 	graceUntil Time
-	// leaving means that the speaker has said that it stops, and "restarts" that it expects a successor.
-	leaving, restarts bool
-	// stoppedAt is the time at which the speaker crashed or began to hang, before gossip noticed it.
+	// leaving means that the speaker has said that it stops. A new incarnation resets it.
+	leaving bool
+	// restarts means that the leaving speaker expects a successor, so its node keeps its clients.
+	restarts bool
+	// stoppedAt is when the speaker was found to have crashed or to hang, before gossip noticed it.
+	// It is 0 once the speaker resumes or is replaced.
 	stoppedAt Time
-	hangs     bool
-	// absentSince is when the node lost its usable speaker. podSeenAt is when [Pods] added the node.
-	absentSince, podSeenAt Time
-	backAt                 Time
+	// hangs means that the stopped speaker has missed its probes, and has not exited.
+	hangs bool
+	// absentSince is when the node lost its usable speaker, or 0 while it has one. The restart time
+	// counts from it.
+	absentSince Time
+	// podSeenAt is when [Pods] added the node, or 0 if gossip found it first.
+	podSeenAt Time
+	// backAt is when a speaker last came up on the node while the node went on forwarding.
+	backAt Time
 	// dead means that the node has failed or shut down without a speaker. It may have rebooted since.
 	dead bool
 	// wasLeaving means that the present absence began with a leave message.
 	wasLeaving bool
 
-	// probeReplied: some probe has had a reply. missedProbes counts those since, from probedSince on.
-	probeReplied          bool
-	missedProbes          int
-	probedSince, probedAt Time
+	// probeReplied means that some probe has had a reply. Until then, a firewall may drop the
+	// probes, so misses do not count.
+	probeReplied bool
+	// missedProbes counts the probes since the last reply, including the one that is under way.
+	missedProbes int
+	// probedSince is when the first of the missedProbes was sent.
+	probedSince Time
+	// probedAt is when the last probe was sent.
+	probedAt Time
 }
 
 // alive reports whether the speaker of a node runs.

@@ -10,7 +10,7 @@ const (
 )
 
 type start struct {
-	// searched is the time at which the first search for the other speakers ended.
+	// searched is the time at which the first search for the other speakers ended, or 0.
 	searched Time
 	// done means that the speaker takes part in elections.
 	done bool

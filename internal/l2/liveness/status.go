@@ -13,6 +13,8 @@ import (
 type Status struct {
 	// Started means that the speaker takes part in elections.
 	Started bool
+	// Report lists the networks that this node serves or has lost, and the sysctls that keep it
+	// from forwarding.
 	plan.Report
 	// Omitted lists the networks for which gossip metadata has no room. All speakers ignore them.
 	Omitted []lb.Network
@@ -22,6 +24,7 @@ type Status struct {
 	Gateways []netip.Addr
 	// Pinged means that some other node replies to pings.
 	Pinged bool
+	// Stats are the counters for the metrics.
 	Stats
 }
 
@@ -33,14 +36,20 @@ type Stats struct {
 	FalseFailures uint64
 	// Late counts the ping rounds that ended late, because this process got no CPU time.
 	Late uint64
-	// Failed counts nodes. Crashed and Hung count speakers.
-	Failed, Crashed, Hung Detections
+	// Failed counts the paths to nodes that have failed.
+	Failed Detections
+	// Crashed counts the speakers that have exited without a leave message.
+	Crashed Detections
+	// Hung counts the speakers that have stopped replying while their nodes replied.
+	Hung Detections
 }
 
 // Detections counts failures, and the total time for which they went unnoticed.
 type Detections struct {
+	// Count grows by one with each failure.
 	Count uint64
-	Time  time.Duration
+	// Time is the sum of the estimated times from each failure to its detection.
+	Time time.Duration
 }
 
 func (d *Detections) add(after time.Duration) {

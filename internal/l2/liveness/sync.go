@@ -16,15 +16,22 @@ const (
 )
 
 type syncState struct {
-	// request numbers the last request. requestAt is when to send it, or 0 once it is acknowledged.
-	request              uint32
-	requestAt, syncStart Time
-	retry                time.Duration
-	// pendingAck is the number of a request that this speaker has to acknowledge.
+	// request numbers the last request. Each sync raises it, so an earlier acknowledgement does not
+	// count.
+	request uint32
+	// requestAt is when to send the request next, or 0 once it is acknowledged or given up.
+	requestAt Time
+	// syncStart is when the last sync began. A speaker that stays away is given up after the
+	// holdDownTime.
+	syncStart Time
+	// retry is the pause after the next attempt. It doubles each time, up to maxRetry.
+	retry time.Duration
+	// pendingAck is the number of a request that this speaker has to acknowledge, or 0.
 	pendingAck uint32
-	// lastStateAt is the time of the last State from the speaker. "broken" is its field Broken.
+	// lastStateAt is when the last State of the speaker arrived, or 0.
 	lastStateAt Time
-	broken      []LinkPair
+	// broken is the field Broken of that State, until the paths are next built.
+	broken []LinkPair
 }
 
 func (t *Tracker) sync(n *node) {

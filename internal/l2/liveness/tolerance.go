@@ -16,7 +16,10 @@ const (
 
 // damping is the period after a false alarm, in which this speaker is more patient. Otherwise, a node
 // would lose its clients at each hiccup.
-type damping struct{ ends Time }
+type damping struct {
+	// ends is dampingTime after the last false alarm, or 0 if there was none.
+	ends Time
+}
 
 func (d *damping) renew(now Time) { d.ends = now + dampingTime }
 

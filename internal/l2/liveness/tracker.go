@@ -23,7 +23,8 @@ type Config struct {
 	// Interval is the time between two pings to a watched node, unless pace.go permits more. If it
 	// is zero, pings decide only about nodes without a speaker, and about the links of this node.
 	Interval time.Duration
-	Pings    Pings
+	// Pings selects the machines that get pings. With Nobody, gossip alone detects failures.
+	Pings Pings
 	// RestartTime is how long a node without a speaker, or without its tunnel, keeps its clients.
 	RestartTime time.Duration
 	// HangTime is how long a working node's speaker may be silent, if above the pause tolerance.
@@ -42,34 +43,52 @@ const (
 
 // Tracker is the failure detector of one speaker. It is not safe for concurrent use.
 type Tracker struct {
+	// config is the argument of New, and never changes.
 	config Config
-	now    Time
-	out    Actions
-	stats  Stats
+	// now is the time of the present step.
+	now Time
+	// out collects the actions of the present step. Begin resets it.
+	out Actions
+	// stats only grows, and is read by Status.
+	stats Stats
 
+	// cluster is the last event Cluster, or nil before the first.
 	cluster *Cluster
-	demand  Demand
-	start   start
+	// demand is the argument of the last Finish.
+	demand Demand
+	// start tracks whether this speaker knows enough to take part in elections.
+	start start
 
-	// me is this node. peers are the other nodes that have or had a speaker, sorted by name.
-	me      *node
-	peers   []*node
-	own     ownLinks
-	round   round
-	pace    pace
+	// me is this node. Its meta and details are what this speaker publishes.
+	me *node
+	// peers are the other nodes that have or had a speaker, sorted by name. A node is removed once
+	// it has neither a speaker nor a Node object.
+	peers []*node
+	// own holds the links of this node, and what it publishes and reports.
+	own ownLinks
+	// round is the round of pings that is open, or has ended last.
+	round round
+	// pace spaces the rounds. Finish chooses it in each step.
+	pace pace
+	// syncDue is the earliest time at which a State may have to be sent, or Never.
 	syncDue Time
-	view    View
+	// view is the result of the last update. Callers hold a pointer to it.
+	view View
+	// changes collects how the View has changed, until UpdateSelf returns that.
 	changes Changes
 
-	// changed: the View may be out of date. "recheck" is when a timer may outdate it.
+	// changed means that an event may have outdated the View. UpdateSelf resets it.
 	changed bool
+	// recheck is the earliest time at which a timer may outdate the View. Each update finds it
+	// again.
 	recheck Time
 }
 
 // Demand is what the addresses of the Services need from the Tracker.
 type Demand struct {
-	// Pings means that a failure may concern a Service. Owners are the nodes that own addresses.
-	Pings  bool
+	// Pings means that a failure may concern a Service. Otherwise, a resting speaker stops pinging.
+	Pings bool
+	// Owners are the nodes that own addresses. At rest, their second watchers skip no ping.
 	Owners []lb.NodeName
 	// UnnumberedLinks names the links without an address on which this node may have to answer.
 	UnnumberedLinks []string

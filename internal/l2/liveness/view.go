@@ -9,57 +9,78 @@ import (
 
 // View is what the Tracker has found out, as of its last update. Its readers must not change it.
 type View struct {
-	// Self is this node. Peers are the other nodes that have or had a speaker, sorted by name.
-	Self  *Node
+	// Self is this node. The pointer never changes.
+	Self *Node
+	// Peers are the other nodes that have or had a speaker, sorted by name.
 	Peers []*Node
 	// Started means that this speaker has heard enough of the others to take part in elections.
 	Started bool
-	// Gossips is false if gossip is off. GossipDown: its link is not up. Isolated: not up, or silent.
-	Gossips, GossipDown, Isolated bool
+	// Gossips is false if gossip is off. It never changes.
+	Gossips bool
+	// GossipDown means that the link of gossip is not up, so a missing speaker proves nothing.
+	GossipDown bool
+	// Isolated means that the link of gossip is not up, or that nobody replies on it.
+	Isolated bool
 	// Resyncing means that this node waits for the States of the others after a partition or pause.
 	Resyncing bool
 }
 
 // Node is what is known about a node.
 type Node struct {
+	// Peer has the node's name and gossip address.
 	Peer
+	// Health says whether the node is a candidate, and whether it can keep its clients.
 	Health
-	// Incarnation identifies its present speaker. It is 0 for an older one.
+	// Incarnation identifies its present speaker. It is 0 for a speaker of MetalLB.
 	Incarnation uint32
-	// Alive means that a speaker runs, usable or not. Starting: it may not be in elections yet.
-	Alive, Starting bool
+	// Alive means that a speaker runs, usable or not.
+	Alive bool
+	// Starting means that the speaker may not take part in elections yet: it says so, or has sent
+	// no State.
+	Starting bool
 	// SpeakerSilent means that the node replies to pings, but its speaker is silent without having
-	// exited. It hangs, or a firewall drops its gossip. Hangs means that probes have shown that.
-	SpeakerSilent, Hangs bool
-	// Failed means that the node is dead or has failed on all paths, and PathFailed on some.
-	Failed, PathFailed bool
+	// exited. It hangs, or a firewall drops its gossip.
+	SpeakerSilent bool
+	// Hangs means that the speaker has missed its probes while the node replied.
+	Hangs bool
+	// Failed means that the node is dead, or has failed on all paths.
+	Failed bool
+	// PathFailed means that at least one path to the node has failed, and is not restored yet.
+	PathFailed bool
 	// Unreachable means that the address of the node has failed, and has not replied since. Unlike
 	// Failed, it ends with the first reply.
 	Unreachable bool
 	// ListsFailedLink means that its speaker publishes a link that has failed as seen from here.
 	// One of the two nodes is cut off, and does not know.
 	ListsFailedLink bool
-	// DownReason tells users why Forwards or SpeakerUp is false. FailedSince estimates since when.
-	DownReason  lb.Reason
+	// DownReason tells users why Forwards or SpeakerUp is false. It means nothing while both are
+	// true.
+	DownReason lb.Reason
+	// FailedSince estimates when the node or its speaker last stopped replying, or is 0.
 	FailedSince Time
 	// BackAt is the time at which its speaker last came back, while the node went on forwarding.
 	BackAt Time
-	// Signs and Label are what its speaker publishes. FormerSigns means that a new speaker starts,
-	// and that Signs is still that of its predecessor.
-	Signs, Label string
-	FormerSigns  bool
+	// Signs holds the results of the node's health checks, in the text that its speaker publishes.
+	Signs string
+	// Label is Metadata.Label of its speaker.
+	Label string
+	// FormerSigns means that a new speaker starts, and that Signs is still that of its predecessor.
+	FormerSigns bool
 }
 
 // Changes says how an update has changed the View.
 type Changes struct {
-	// Nodes lists the other nodes whose health has changed. Gained means that one of them, or this
-	// node, may win an election that it has lost before.
-	Nodes    []lb.NodeName
+	// Nodes lists the other nodes whose health has changed.
+	Nodes []lb.NodeName
+	// Improved means that some node, this one included, may win an election that it has lost
+	// before.
 	Improved bool
 	// NewMACs names the links of each node whose MAC address has changed.
 	NewMACs map[lb.NodeName][]string
-	// Links covers [Tracker.LinkSuspect] and [Tracker.KnowsMAC], and Resyncing covers View.Resyncing.
-	Links, Resyncing bool
+	// Links means that [Tracker.LinkSuspect] or [Tracker.KnowsMAC] may have another result.
+	Links bool
+	// Resyncing means that View.Resyncing has changed.
+	Resyncing bool
 }
 
 // View returns the View. Each update changes it in place.

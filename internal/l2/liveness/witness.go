@@ -26,20 +26,29 @@ const (
 )
 
 type witnessState struct {
-	// report is published until reportEnds. It is about this incarnation of the node's speaker.
-	report      lb.Silence
-	reportEnds  Time
+	// report says that the node is silent, or is back. A new failure clears it.
+	report lb.Silence
+	// reportEnds is the time until which the report is published.
+	reportEnds Time
+	// incarnation is that of the node's speaker when the report began. If the same one returns, the
+	// node has not rebooted.
 	incarnation uint32
-	// flapDelay is how long the node must be silent before a report.
-	flapDelay    time.Duration
+	// flapDelay is how long the node must be silent before a report. Each return without a reboot
+	// doubles it.
+	flapDelay time.Duration
+	// lastFailedAt is the time of the last failure of the gossip path. It tells a new failure from
+	// a known one.
 	lastFailedAt Time
 }
 
 // reliability says whether the silence of a path is evidence against its node.
 type reliability struct {
 	// falseMisses counts the pings in a row that got no reply although the node was known to work.
-	falseMisses  int
-	unreliable   bool
+	falseMisses int
+	// unreliable is set after refutedPings false misses. A reply resets it once the refutedTime has
+	// passed.
+	unreliable bool
+	// unreliableAt is the time of the last false miss that has set unreliable.
 	unreliableAt Time
 }
 

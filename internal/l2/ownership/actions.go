@@ -16,13 +16,15 @@ type Actions struct {
 	// The caller handles MACs first, then Answer and Withdraw, and then what sends packets.
 	liveness.Actions
 
-	// Verdicts and Takeovers are for users.
-	Verdicts  []Verdict
+	// Verdicts holds the decisions about Services that have changed, for their statuses.
+	Verdicts []Verdict
+	// Takeovers holds the moves to this node, for events and metrics.
 	Takeovers []Takeover
-	// Answer holds the addresses for which this node answers differently from now on. Withdraw
-	// holds those for which it stops answering. An address that gets the role [lb.Owner], or
-	// another MAC address or number of bursts in that role, needs a burst.
-	Answer   []lb.Announcement
+	// Answer holds the addresses for which this node answers differently from now on. An address
+	// that gets the role [lb.Owner], or another MAC address or number of bursts in that role, needs
+	// a burst.
+	Answer []lb.Announcement
+	// Withdraw holds the addresses for which this node stops answering.
 	Withdraw []netip.Addr
 
 	// Frames are for the detection of conflicts.
@@ -52,34 +54,47 @@ const maxKept = 256
 
 // ProxyQuestion asks for an HTTP request to the healthCheckNodePort of a Service on another node.
 type ProxyQuestion struct {
+	// Node is the node whose kube-proxy may hang. The ProxyAnswer has to name it.
 	Node lb.NodeName
+	// Addr is that node's gossip address, with the healthCheckNodePort.
 	Addr netip.AddrPort
 }
 
 // Verdict is a changed decision of this node about a Service.
 type Verdict struct {
+	// Key names the Service, also if it was deleted.
 	Key lb.ServiceKey
 	// Service is nil if the Service was deleted.
-	Service     *lb.Service
-	Before, Now lb.Layer2Verdict
+	Service *lb.Service
+	// Before is the decision that was last reported. It is zero for a new Service.
+	Before lb.Layer2Verdict
+	// Now is the decision that replaces it.
+	Now lb.Layer2Verdict
 }
 
 // Takeover is an address whose ownership or clients this node has taken from another node.
 type Takeover struct {
+	// Service uses the address. Each Service at a shared address gets its own Takeover.
 	Service *lb.Service
+	// Address is the address that has moved.
 	Address netip.Addr
-	From    lb.NodeName
+	// From is the previous owner, or else the holder that has failed its clients.
+	From lb.NodeName
 	// Reason is empty if the other node can still announce, but the election prefers this node.
 	Reason lb.Reason
-	// Gained means that this node has just become the owner. Burst means that it moves the clients.
-	Gained, Burst bool
+	// Gained means that this node has just become the owner.
+	Gained bool
+	// Burst means that this node moves the clients with gratuitous frames.
+	Burst bool
 	// Since estimates when the other node failed.
 	Since Time
 }
 
 // Send is a message with its receivers. A message with a State needs TCP. Other messages may be lost.
 type Send struct {
-	To      []liveness.Peer
+	// To lists the receivers. A State has only one.
+	To []liveness.Peer
+	// Message is the same for all of them.
 	Message Message
 }
 

@@ -36,9 +36,12 @@ const (
 type Advice struct {
 	// Seq orders the advice of one incarnation of the sender.
 	Seq uint32 `json:"seq"`
-	// Owned, Kept and Outdated are described in [plan.Advice].
-	Owned    []netip.Addr `json:"owned,omitempty"`
-	Kept     []netip.Addr `json:"kept,omitempty"`
+	// Owned holds the addresses for which the sender has elected the receiver.
+	Owned []netip.Addr `json:"owned,omitempty"`
+	// Kept holds the addresses without an owner whose last holder is the receiver. It goes on with
+	// them as its own view says.
+	Kept []netip.Addr `json:"kept,omitempty"`
+	// Outdated holds the addresses whose clients the receiver cannot serve with its stale rules.
 	Outdated []netip.Addr `json:"outdated,omitempty"`
 	// Digest is a checksum of the sender's Nodes, Services and endpoints.
 	Digest uint32 `json:"digest"`
@@ -51,20 +54,29 @@ func (a *Advice) hasSameAddresses(o *Advice) bool {
 
 // adviceState is the state of this speaker as an adviser, and as a speaker without the API server.
 type adviceState struct {
-	// given and "received" hold the last advice for and from each other speaker.
-	given, received map[lb.NodeName]*Advice
-	// outdated means that the given advice may be wrong. "next" is the earliest time to correct it.
+	// given holds the last advice for each speaker that needs some. It goes out with each State.
+	given map[lb.NodeName]*Advice
+	// received holds the newest advice from each adviser. It is dropped when that speaker is
+	// replaced, or this one stops publishing the API server as lost.
+	received map[lb.NodeName]*Advice
+	// outdated means that the given advice may be wrong, because nodes or addresses have changed.
 	outdated bool
-	next     Time
-	seq      uint32
+	// next is the earliest time at which advice is computed again.
+	next Time
+	// seq is the last Advice.Seq that this speaker has used, for any receiver.
+	seq uint32
 
-	// source is the advice that this speaker follows, or nil. "followed" holds its lists.
-	source   *Advice
+	// source is the advice that this speaker follows, or nil. It comes from the first adviser by
+	// name.
+	source *Advice
+	// followed holds the lists of the source as sets, for the planner. It is nil without a source.
 	followed *plan.Advice
-	// catchingUp: the API server is back, but this speaker publishes it as lost until catchUpEnds.
-	catchingUp  bool
+	// catchingUp means that the API server is back, but that this speaker still publishes it as
+	// lost.
+	catchingUp bool
+	// catchUpEnds is when that ends: after the catchUpTime, or soon after the digests match.
 	catchUpEnds Time
-	// inSync: the digest matches that of the adviser.
+	// inSync means that this speaker's digest has matched that of the adviser during the catch-up.
 	inSync bool
 }
 

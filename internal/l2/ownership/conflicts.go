@@ -52,7 +52,10 @@ func (m *Machine) detectConflicts() Time {
 }
 
 // conflictView implements [conflict.Cluster].
-type conflictView struct{ m *Machine }
+type conflictView struct {
+	// m is only read.
+	m *Machine
+}
 
 func (v conflictView) Watched() (owned, reserved []netip.Addr) {
 	m := v.m

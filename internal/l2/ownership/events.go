@@ -25,6 +25,7 @@ type Cluster struct {
 
 // Service is a new, changed or deleted Service.
 type Service struct {
+	// Key names the Service. An event replaces the last one with the same key.
 	Key lb.ServiceKey
 	// ServiceEndpoints is nil if the Service was deleted, or Herald does not handle it. The caller
 	// keeps the history for its Changes.
@@ -46,12 +47,15 @@ type Pods struct {
 
 // GratuitousFrame is another machine's gratuitous ARP or unsolicited NA for an address of this node.
 type GratuitousFrame struct {
+	// Address is the IP address that the frame announces.
 	Address netip.Addr
-	MAC     lb.MAC
+	// MAC is the address that the frame gives out. It shows which node gets the clients.
+	MAC lb.MAC
 }
 
 // ProxyAnswer is the result of a ProxyQuestion.
 type ProxyAnswer struct {
+	// Node is that of the question.
 	Node lb.NodeName
 	// Hangs means that the kernel has accepted the connection, and that no answer has come. A
 	// closed or filtered port shows nothing.

@@ -16,7 +16,9 @@ type Label string
 
 // Participant is this node, or a node that gossip has found at some time.
 type Participant struct {
-	Name  lb.NodeName
+	// Name is the name of the node.
+	Name lb.NodeName
+	// Label is what the node has published last.
 	Label Label
 	// SpeakerUp means that the node can answer ARP and NDP requests now.
 	SpeakerUp bool
@@ -25,10 +27,12 @@ type Participant struct {
 }
 
 type labels struct {
-	// inputs is Config.Inputs, and "participants" its last argument.
-	inputs       func([]Participant) []Event
+	// inputs is Config.Inputs. It is nil for a speaker.
+	inputs func([]Participant) []Event
+	// participants is the last argument of inputs, which runs again only if that changes.
 	participants []Participant
-	own          Label
+	// own is the last event Label. The next update publishes it.
+	own Label
 }
 
 func (l Label) apply(m *Machine) {

@@ -19,43 +19,66 @@ type Time = liveness.Time
 // Never is later than any other Time.
 const Never = liveness.Never
 
-// Config configures a Machine. [liveness.Config] describes the fields that it has, too.
+// Config configures a Machine.
 type Config struct {
+	// Self is this node. Its address is invalid if gossip is off.
 	Self liveness.Peer
 	// Incarnation identifies this speaker process. It must not be zero, and should be random.
-	Incarnation                     uint32
-	Interval, RestartTime, HangTime time.Duration
-	Pings                           liveness.Pings
+	Incarnation uint32
+	// Interval is the time between two pings to a watched node. With zero, gossip detects failed
+	// nodes.
+	Interval time.Duration
+	// RestartTime is how long a node without a speaker keeps its clients.
+	RestartTime time.Duration
+	// HangTime is how long a working node's speaker may be silent, if above the pause tolerance.
+	HangTime time.Duration
+	// Pings selects the machines that get pings.
+	Pings liveness.Pings
 	// Inputs, if set, returns the events [Cluster] and [Service] without a cluster. It must be pure.
 	Inputs func([]Participant) []Event
 }
 
 // Machine holds what one speaker knows. It is not safe for concurrent use.
 type Machine struct {
+	// now is the time of the present step.
 	now Time
+	// out collects the actions of the present step. The next step reuses its memory.
 	out Actions
 
-	tracker  *liveness.Tracker
-	grader   *grading.Grader
-	holders  *holders.Table
+	// tracker finds out which links, nodes and speakers are alive.
+	tracker *liveness.Tracker
+	// grader follows the signs of the nodes, from the tracker's view.
+	grader *grading.Grader
+	// holders decides how this node answers for each address, and when clients move.
+	holders *holders.Table
+	// detector finds other machines that use the addresses. It runs once this speaker has started.
 	detector *conflict.Detector
-	// nodes is the tracker's output, and "demand" its input.
-	nodes  *liveness.View
+	// nodes is the tracker's view, which each update changes in place.
+	nodes *liveness.View
+	// demand tells the tracker at the end of each step how many pings the addresses need.
 	demand liveness.Demand
 	// newMACs names the links of each node whose MAC address has changed in this step.
 	newMACs map[lb.NodeName][]string
 	// incarnations identifies the last speaker of each other node.
 	incarnations map[lb.NodeName]uint32
 
-	// The planner combines the cluster and the links with the health of all nodes.
-	cluster  *Cluster
-	links    []lb.Link
-	planner  *plan.Planner
+	// cluster is the last event Cluster, or nil before the first.
+	cluster *Cluster
+	// links is the last event [liveness.Links].
+	links []lb.Link
+	// planner elects the owners, from the cluster, the links and the health of all nodes. It is
+	// replaced when one of these changes, and is nil until this speaker has started.
+	planner *plan.Planner
+	// services holds the Services, with the results of their elections.
 	services services
-	advice   adviceState
-	labels   labels
-	// restarted is Pods.Restarted. hasHolders means that the Table has got its first holders.
-	restarted, hasHolders bool
+	// advice is what this speaker gives to others that have lost the API server, or gets from them.
+	advice adviceState
+	// labels takes the place of Nodes and Services in a program without a cluster.
+	labels labels
+	// restarted is Pods.Restarted: this node may have had clients before this speaker started.
+	restarted bool
+	// hasHolders is set in the first step after the start, when the Table gets its first holders.
+	hasHolders bool
 	// situation is a buffer that situationOf reuses.
 	situation holders.Situation
 
@@ -181,13 +204,16 @@ func (m *Machine) recheckAt(t Time) {
 
 // Status is what a speaker reports about its node.
 type Status struct {
+	// Status is the tracker's part: links, silent nodes and counters.
 	liveness.Status
-	// Signs are this node's. WithoutAPI lists the other nodes that have lost the API server, sorted.
-	Signs      fitness.Signs
+	// Signs is what this speaker says about its node, including what it has inherited.
+	Signs fitness.Signs
+	// WithoutAPI lists the other nodes that have lost the API server, sorted.
 	WithoutAPI []lb.NodeName
-	// Conflicts lists other machines that use addresses of Services. Probed answers the last [Probe].
+	// Conflicts lists other machines that use addresses of Services.
 	Conflicts []lb.Conflict
-	Probed    lb.ProbeResult
+	// Probed answers the last [Probe], or shows its progress.
+	Probed lb.ProbeResult
 }
 
 // Status returns the current status. The caller must not change it.
@@ -201,6 +227,7 @@ func (m *Machine) Nodes() *liveness.View { return m.tracker.View() }
 
 // Grades is what BGP needs to know about the fitness of the nodes. Its times are those of the Machine.
 type Grades struct {
+	// Grades is the result of the grader's last update.
 	grading.Grades
 	// Advice is nil unless this node has lost the API server.
 	Advice *plan.Advice

@@ -13,16 +13,21 @@ import (
 
 // Message is what speakers send each other directly, as JSON. It has a Notice, a State or a Report.
 type Message struct {
+	// Notice is zero if the message has one of the other two.
 	liveness.Notice
-	State  *State  `json:"state,omitempty"`
+	// State is set in a sync between two speakers.
+	State *State `json:"state,omitempty"`
+	// Report is set if a witness tells of a silent node.
 	Report *Report `json:"silence,omitempty"`
 }
 
 // Report repeats for the other speakers what a witness reports to the controller. The Machine does
 // not use it. Speakers of commit 2a627ca1 ignore it, and send none.
 type Report struct {
+	// Witness is the node of the sender.
 	Witness lb.NodeName `json:"witness"`
-	Silent  lb.NodeName `json:"node"`
+	// Silent is the node that has stopped replying to it.
+	Silent lb.NodeName `json:"node"`
 }
 
 // maxNodeName is the limit of Kubernetes.
@@ -30,12 +35,15 @@ const maxNodeName = 253
 
 // State is everything that a speaker has to tell another speaker.
 type State struct {
+	// State is the tracker's part, about the sender's node.
 	liveness.State
 	// Claims is nil while the sender starts.
 	Claims *holders.ClaimSet `json:"says,omitempty"`
 	// FormerSigns tells a new speaker the last signs of its predecessor, if they were bad.
-	FormerSigns string  `json:"formerSigns,omitempty"`
-	Advice      *Advice `json:"advice,omitempty"`
+	FormerSigns string `json:"formerSigns,omitempty"`
+	// Advice is nil unless the receiver has lost the API server, and the sender is one of its
+	// advisers.
+	Advice *Advice `json:"advice,omitempty"`
 }
 
 // ParseMessage reads a message. The transport limits its size.

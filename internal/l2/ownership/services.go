@@ -13,29 +13,41 @@ import (
 )
 
 type services struct {
+	// byKey holds each Service from its first event until its deletion.
 	byKey map[lb.ServiceKey]*service
 	// list has the same Services. It orders all results, so that a simulation can be repeated.
-	list  []*service
+	list []*service
+	// index finds the Services at an address, and those that share addresses. It follows each
+	// event.
 	index *plan.AddressIndex
 	// byOwner holds the Services whose addresses a node owns. The key "" holds the Services that
 	// share an address or need homes, because the loss of any node can change their election.
 	byOwner map[lb.NodeName]map[*service]struct{}
-	// queue holds the Services that need an election. "all" means that all of them do.
-	queue    []*service
+	// queue holds the Services that need an election. The next step after the start empties it.
+	queue []*service
+	// allStale means that the cluster or the links have changed, so all Services need an election.
 	allStale bool
 	// preemptors holds the nodes that have taken addresses for which this node is elected.
 	preemptors map[netip.Addr]lb.NodeName
 	// others holds the other nodes while gossip is off.
-	others  map[lb.NodeName]*liveness.Node
+	others map[lb.NodeName]*liveness.Node
+	// scratch is the memory that electionOf reuses for its list of Services.
 	scratch []*service
 }
 
 type service struct {
+	// Service is the last event for the Service.
 	Service
-	// verdict is the result of the election, and "reported" the last one in Actions.Verdicts.
-	verdict, reported lb.Layer2Verdict
-	position          int
-	queued            bool
+	// verdict is the result of its last election.
+	verdict lb.Layer2Verdict
+	// reported is the last verdict in Actions.Verdicts. It differs from the election while another
+	// node has taken an address.
+	reported lb.Layer2Verdict
+	// position is the index in services.list. It changes if another Service is deleted.
+	position int
+	// queued means that the Service waits for an election. Without it, an entry in the queue is
+	// skipped.
+	queued bool
 }
 
 func newServices() services {
@@ -222,9 +234,12 @@ type election struct {
 	owner *liveness.Node
 	// services are those that the owner serves at the address, or all there if it has no owner.
 	services []*service
-	// These fields are described in [holders.Situation].
-	announces    bool
-	links        []string
+	// announces means that this node is the owner, and has a link to answer on.
+	announces bool
+	// links names the links on which this node answers for any of the Services. It is nil for all
+	// links.
+	links []string
+	// proxyPending means that this node is the owner, but its kube-proxy does not forward yet.
 	proxyPending bool
 }
 

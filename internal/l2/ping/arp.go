@@ -21,8 +21,10 @@ const arpLength, arpRequest, arpReply = 28, 1, 2
 
 // arpSocket sends ARP probes on any link, and receives the replies.
 type arpSocket struct {
+	// file owns the descriptor, and closes it.
 	file *os.File
-	fd   int
+	// fd is the same descriptor, for system calls that bypass the Go runtime.
+	fd int
 }
 
 // Probe asks one machine on a link whether it has an IPv4 address. The probe has no sender address, so it changes no cache. It returns an error

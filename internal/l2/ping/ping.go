@@ -45,17 +45,27 @@ type Pinger struct {
 
 // echoSocket sends and receives the ICMP messages of one family.
 type echoSocket struct {
+	// Raw sends and receives on the descriptor of the file.
 	datagram.Raw
-	file    *os.File
-	ipv4    bool
+	// file owns the descriptor, and closes it.
+	file *os.File
+	// ipv4 is true for ICMP, and false for ICMPv6.
+	ipv4 bool
+	// request is the message that every ping sends. The socket's filter passes only replies with
+	// its ID.
 	request []byte
 }
 
 // echoFamily holds what differs between ICMP and ICMPv6.
 type echoFamily struct {
-	domain, protocol int
-	request          icmp.Type
-	reply            uint32
+	// domain is the address family for socket(2).
+	domain int
+	// protocol is the IP protocol number for socket(2).
+	protocol int
+	// request is the ICMP type of an echo request.
+	request icmp.Type
+	// reply is the ICMP type of an echo reply, for the socket's filter.
+	reply uint32
 	// findMessage loads the offset of the ICMP message into register X. An IPv4 socket also receives the IP header.
 	findMessage bpf.Instruction
 }

@@ -39,31 +39,49 @@ type Config struct {
 
 // Announcer makes this node answer for addresses on its links.
 type Announcer struct {
-	logger  log.Logger
-	config  Config
-	budget  *budget
-	wake    wake.Signal // the desired state changed, or a responder failed
+	// logger gets the changes of the announcements, and the errors of sockets.
+	logger log.Logger
+	// config is the argument of New, with defaults in the place of nil.
+	config Config
+	// budget paces the unrequested frames of all responders, of the Lookout, and pings.
+	budget *budget
+	// wake signals to Start that the desired state has changed, or that a responder has failed.
+	wake wake.Signal
+	// changed signals to the caller that applied is first set, or has other silent endpoints.
 	changed wake.Signal
+	// desired is replaced by Set. The responders answer from it without a lock.
 	desired atomic.Pointer[desired]
+	// applied is replaced each time that Start has opened and closed sockets. It is nil before the
+	// first time.
 	applied atomic.Pointer[applied]
-	quiet   atomic.Bool                   // if true, no gratuitous frames are sent
-	nodes   atomic.Pointer[[]lb.Neighbor] // see SetNodes
-	drops   [dropReasons]atomic.Uint64
+	// quiet is set by Quiet, and stops all gratuitous frames for good.
+	quiet atomic.Bool
+	// nodes holds the MAC addresses of the other nodes, from the last [Announcer.SetNodes].
+	nodes atomic.Pointer[[]lb.Neighbor]
+	// drops counts by reason the frames that got no reply, or could not be sent.
+	drops [dropReasons]atomic.Uint64
 
-	// Only the goroutine of Start uses the following fields.
+	// responders has an entry for each endpoint with an open socket. Only the goroutine of Start
+	// uses it.
 	responders map[endpoint]*responder
-	failures   map[endpoint]failure
-	logged     table
+	// failures holds the last failure of each endpoint, until its link changes or goes. Only the
+	// goroutine of Start uses it.
+	failures map[endpoint]failure
+	// logged is the table whose changes were logged last. Only the goroutine of Start uses it.
+	logged table
 }
 
 // desired is the state from the last call of Set. It is immutable.
 type desired struct {
+	// links are all links of this node. The usable ones get responders.
 	links []lb.Link
+	// table holds the addresses to answer for.
 	table table
 }
 
 // applied is what Start has made of the desired state. It has a responder for each endpoint that could be opened.
 type applied struct {
+	// responders lists the open ones in any order, so that other goroutines can wake them.
 	responders []*responder
 	// silent maps each endpoint that cannot be opened to its error message.
 	silent map[endpoint]string

@@ -92,10 +92,18 @@ func gratuitousReply(buf *frameBuffer, p *endpoint, addr netip.Addr) []byte {
 
 // arpPacket holds the fields that vary between the ARP packets that this package sends.
 type arpPacket struct {
-	to                 mac
-	op                 uint16
-	sender, target     mac
-	senderIP, targetIP netip.Addr
+	// to is the Ethernet destination.
+	to mac
+	// op is arpRequest or arpReply.
+	op uint16
+	// sender is the sender hardware address, and also the Ethernet source.
+	sender mac
+	// target is the target hardware address. It is zero in a request.
+	target mac
+	// senderIP is the sender protocol address. It is 0.0.0.0 in a probe.
+	senderIP netip.Addr
+	// targetIP is the target protocol address: in a request, the one that is asked for.
+	targetIP netip.Addr
 }
 
 // putARP writes the frame into buf and returns it.

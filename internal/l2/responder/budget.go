@@ -59,21 +59,29 @@ var errObsolete = errors.New("the frame is obsolete")
 // frameKey identifies a frame. A frame replaces a waiting one with the same key, so a queue cannot grow beyond the number of addresses.
 type frameKey struct {
 	// socket is the responder or the post that sends the frame.
-	socket  *endpoint
-	class   class
+	socket *endpoint
+	// class selects the queue in which the frame waits.
+	class class
+	// address is the IP address that the frame announces, or asks for.
 	address netip.Addr
-	reply   bool
+	// reply tells a gratuitous ARP reply from the request for the same address.
+	reply bool
 }
 
-// outgoing is a frame that waits for its turn. "send" builds and sends it, in any goroutine.
+// outgoing is a frame that waits for its turn.
 type outgoing struct {
+	// frameKey says which waiting frame this one replaces.
 	frameKey
+	// send builds and sends the frame when its turn comes, in any goroutine.
 	send func(*frameBuffer) error
 }
 
-// window holds the times of the frames of the last second. "sending" counts the frames that are being written.
+// window counts the frames of the last second.
 type window struct {
-	times   []time.Time
+	// times says when the last frames were written, oldest first. It keeps as many as the budget
+	// has for a second.
+	times []time.Time
+	// sending counts the frames that are being written, and have no time yet.
 	sending int
 }
 
@@ -97,22 +105,41 @@ func (w *window) add(now time.Time, keep int) {
 
 // linkBudget is the budget of one link.
 type linkBudget struct {
-	queues  [classes][]frameKey
+	// queues holds the waiting frames of each class, in the order of their arrival.
+	queues [classes][]frameKey
+	// waiting has the function that sends each frame in the queues. A newer frame with the same key
+	// replaces it.
 	waiting map[frameKey]func(*frameBuffer) error
-	// all counts every frame: "pings" and "queued". "rest" counts those of the classes at rest.
-	all, pings, queued, rest window
-	pingedAt                 time.Time
-	timer                    *time.Timer
+	// all counts every frame, for the limit that the user has set.
+	all window
+	// pings counts the pings, which get at most half of that limit.
+	pings window
+	// queued counts the frames that have passed the queues, that is all but pings.
+	queued window
+	// rest counts the frames of the classes at rest, which get only the restShare.
+	rest window
+	// pingedAt is the time of the last attempt to ping. For the pingTime, other frames leave room
+	// for pings.
+	pingedAt time.Time
+	// timer sends the waiting frames when there is room again. It is nil until a frame has had to
+	// wait.
+	timer *time.Timer
 }
 
 // budget decides when the unrequested frames of a process are sent.
 type budget struct {
+	// limit is the number of frames a second that the user allows on each link, or 0 for no limit.
 	limit int
 
-	mu    sync.Mutex
-	links map[int]*linkBudget // by index
-	// newcomers are the addresses for classNewcomer, until newcomersEnd.
-	newcomers    []netip.Addr
+	// mu guards the remaining fields, and all linkBudgets.
+	mu sync.Mutex
+	// links holds the budget of each link by its index, from its first frame on. Idle ones are
+	// dropped when a socket closes.
+	links map[int]*linkBudget
+	// newcomers are the addresses whose bursts get classNewcomer. Each round of probes replaces
+	// them.
+	newcomers []netip.Addr
+	// newcomersEnd is when they stop counting: the newcomerTime after the last round.
 	newcomersEnd time.Time
 }
 

@@ -11,11 +11,14 @@ import (
 
 // failure is the last failure of an endpoint. It is forgotten when the link changes.
 type failure struct {
+	// message is the text of the last error. The same one is not logged again.
 	message string
 	// silent means that the last attempt to open the endpoint failed.
 	silent bool
-	count  int
-	retry  time.Time
+	// count is the number of recent failures. Each doubles the pause.
+	count int
+	// retry is the earliest time of the next attempt to open the endpoint.
+	retry time.Time
 }
 
 const (

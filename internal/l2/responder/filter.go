@@ -11,7 +11,12 @@ import (
 
 // span is a range of target addresses, both ends included. A target is represented by the last 32 bits of its
 // address. These bits are nearly always enough to tell IPv6 addresses apart.
-type span struct{ first, last uint32 }
+type span struct {
+	// first is the lowest target in the range.
+	first uint32
+	// last is the highest target in the range.
+	last uint32
+}
 
 // maxSpans limits the length of the filter, because a BPF jump can skip at most 255 instructions.
 const maxSpans = 100
@@ -99,8 +104,11 @@ func ndpUseFilter(link int, targets []span) []bpf.Instruction {
 
 // check is a field of the frame and the condition for its value.
 type check struct {
-	load  bpf.Instruction
-	test  bpf.JumpTest
+	// load reads the field from the frame.
+	load bpf.Instruction
+	// test compares the field with the value. The frame is dropped if that fails.
+	test bpf.JumpTest
+	// value is the right side of the comparison.
 	value uint32
 }
 

@@ -28,48 +28,73 @@ const (
 
 // Use is a frame in which another machine uses an address.
 type Use struct {
+	// Address is the IP address that the machine uses.
 	Address netip.Addr
-	Link    string
-	// MAC is the address that the frame gives out, and Source the address from which it comes.
-	MAC, Source [6]byte
-	Broadcast   bool
+	// Link names the link of this node on which the frame has arrived.
+	Link string
+	// MAC is the address that the frame gives out.
+	MAC [6]byte
+	// Source is the frame's Ethernet source.
+	Source [6]byte
+	// Broadcast means that the frame went to a broadcast or multicast address, so clients got it,
+	// too.
+	Broadcast bool
 }
 
 // Lookout asks who has an address, and listens for other machines that use one. It has its own sockets, so that a flood of claims does not delay
 // the answers of the [Announcer].
 type Lookout struct {
+	// logger gets the errors of filters and multicast groups.
 	logger log.Logger
+	// budget paces the queries. It is that of the Announcer.
 	budget *budget
-	open   func(lb.Link, protocol) (Conn, error)
-	seen   func(Use)
-	asked  func(round uint64)
-	wake   wake.Signal
+	// open opens a socket. Tests replace it.
+	open func(lb.Link, protocol) (Conn, error)
+	// seen is called for each frame in which another machine uses an address.
+	seen func(Use)
+	// asked is called when all queries of a round have left the node.
+	asked func(round uint64)
+	// wake signals to Start that an input has changed, or that a socket has failed.
+	wake wake.Signal
 
+	// listening is the argument of the last Listen.
 	listening atomic.Pointer[lb.Listening]
-	// current is the ID of the last round.
+	// current is the ID of the last round. Waiting queries of earlier rounds are dropped.
 	current atomic.Uint64
-	mu      sync.Mutex // guards the next three fields
-	links   []lb.Link
+	// mu guards links, queries and round.
+	mu sync.Mutex
+	// links is the argument of the last SetLinks.
+	links []lb.Link
+	// queries collects the arguments of Sweep until Start takes them.
 	queries []lb.Query
-	round   *lb.Round
+	// round is the argument of the last Ask, and nil once Start has taken it.
+	round *lb.Round
 
-	// Only the goroutine of Start uses posts.
+	// posts has an entry for each endpoint with an open socket. Only the goroutine of Start uses
+	// it.
 	posts map[endpoint]*post
 }
 
 // post is the socket of a Lookout on one link for one protocol.
 type post struct {
+	// endpoint names the link and the protocol.
 	endpoint
-	conn      Conn
+	// conn is the socket. It stays the same for the life of the post.
+	conn Conn
+	// linkLocal is the link's present link-local address, the source of solicitations for addresses
+	// in use.
 	linkLocal netip.Addr
 	// listening is the value for which the filter and the groups are set.
 	listening *lb.Listening
 	// targets are those that the filter passes.
 	targets []span
 	// deaf means that the filter is out of date.
-	deaf   bool
+	deaf bool
+	// groups holds the joined multicast groups: those of the reserved IPv6 addresses.
 	groups groups
-	ended  chan struct{}
+	// ended is closed when the goroutine that reads the socket has returned. Start then replaces
+	// the post.
+	ended chan struct{}
 }
 
 // NewLookout returns a Lookout that shares the budget of this Announcer. It calls "seen" and "asked" from several goroutines, and they must not

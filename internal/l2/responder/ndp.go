@@ -68,8 +68,12 @@ func unsolicitedAdvertisement(buf *frameBuffer, p *endpoint, addr netip.Addr) []
 
 // solicitation holds the fields of a neighbor solicitation that are needed for the reply.
 type solicitation struct {
-	source, target netip.Addr
-	from           mac // the address in the source link-layer option, or else the frame's source
+	// source is the IPv6 source. It is unspecified in duplicate address detection.
+	source netip.Addr
+	// target is the address that the packet asks for, or advertises.
+	target netip.Addr
+	// from is the address in the source link-layer option, or else the frame's source.
+	from mac
 	// claims means that the packet is an advertisement: another host has the target address.
 	claims bool
 }
@@ -137,10 +141,14 @@ func groupMAC(group netip.Addr) mac {
 
 // advertisement holds the fields that vary between the neighbor advertisements that this package sends.
 type advertisement struct {
+	// target is the address that is advertised, and also the IPv6 source.
 	target netip.Addr
-	to     mac
-	toIP   netip.Addr
-	flags  byte
+	// to is the Ethernet destination.
+	to mac
+	// toIP is the IPv6 destination.
+	toIP netip.Addr
+	// flags combines flagSolicited and flagOverride.
+	flags byte
 }
 
 func unsolicited(addr netip.Addr) advertisement {

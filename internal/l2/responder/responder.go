@@ -21,27 +21,42 @@ import (
 // sends gratuitous frames and maintains the filter and the multicast groups. A new responder starts with
 // an empty table: on a link that is new or has come back, every address counts as newly gained.
 type responder struct {
+	// endpoint names the link and the protocol.
 	endpoint
+	// announcer has the desired state, the budget and the counters that all responders share.
 	announcer *Announcer
-	logger    log.Logger
-	conn      Conn
-	wake      wake.Signal // the desired state changed
-	closed    chan struct{}
-	ended     sync.WaitGroup
+	// logger adds the link and the protocol to each line.
+	logger log.Logger
+	// conn is the socket. If it fails, the Announcer replaces the whole responder.
+	conn Conn
+	// wake signals to maintain that the desired state has changed, or that Refresh or Defend was
+	// called.
+	wake wake.Signal
+	// closed is closed to end maintain.
+	closed chan struct{}
+	// ended waits for both goroutines.
+	ended sync.WaitGroup
 
-	failed      atomic.Pointer[error]
-	sendFailing atomic.Bool // sending the last frame failed, and the error has been logged
+	// failed holds the first error that needs a new socket, or nil.
+	failed atomic.Pointer[error]
+	// sendFailing means that the last frame could not be sent, so further errors are not logged.
+	sendFailing atomic.Bool
 	// refreshes is the argument of a call of Announcer.Refresh that this responder has not handled yet.
 	refreshes atomic.Pointer[[]time.Duration]
 	// attacked holds the addresses of Announcer.Defend that this responder has not handled yet.
 	attacked chan netip.Addr
 
-	// Only the goroutine that runs maintain uses the following fields.
+	// schedule says when gratuitous frames are due. Only maintain uses it.
 	schedule schedule
-	table    table
-	targets  []span // the targets that the filter passes
-	groups   groups
-	// joinFailing is true while a group cannot be joined. It ensures that the error is logged only once.
+	// table is the last desired table that maintain has seen. What a new one adds gets a burst.
+	// Only maintain uses it.
+	table table
+	// targets are those that the socket's filter passes now. Only maintain uses it.
+	targets []span
+	// groups holds the joined multicast groups. Only maintain uses it.
+	groups groups
+	// joinFailing is true while a group cannot be joined, so the error is logged only once. Only
+	// maintain uses it.
 	joinFailing bool
 }
 

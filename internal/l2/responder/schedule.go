@@ -22,18 +22,24 @@ var rounds = [...]time.Duration{
 
 // schedule tracks when a responder has to send gratuitous frames.
 type schedule struct {
+	// bursts holds the bursts that have frames left, oldest first.
 	bursts []burst
 
-	refreshPart time.Duration // the interval between two parts of the refresh; 0 turns the refresh off
+	// refreshPart is the interval between two parts of the periodic refresh, or 0 if that is off.
+	refreshPart time.Duration
+	// nextRefresh is when its next part is due.
 	nextRefresh time.Time
-	slot        uint64
+	// slot is the part of the addresses that it has announced last.
+	slot uint64
 	// passes are additional refreshes.
 	passes []pass
 }
 
 // pass is a refresh of all addresses within a third of a second.
 type pass struct {
-	due  time.Time
+	// due is when the next part is announced.
+	due time.Time
+	// slot is that part. The pass ends when it reaches refreshSlots.
 	slot uint64
 }
 
@@ -54,9 +60,13 @@ func (s *schedule) addPasses(delays []time.Duration, now time.Time) {
 
 // burst is a set of entries that were gained together.
 type burst struct {
+	// entries are as of the start of the burst. One that has been withdrawn since gets no more
+	// frames.
 	entries []*entry
-	round   int
-	due     time.Time
+	// round is the index in rounds of the next frame.
+	round int
+	// due is the time of that frame.
+	due time.Time
 }
 
 func newSchedule(refresh time.Duration, now time.Time) schedule {

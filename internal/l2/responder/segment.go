@@ -62,10 +62,14 @@ func (p protocol) String() string {
 // endpoint identifies this node on one link for one protocol. If any field changes, the link needs a new
 // socket and a new burst.
 type endpoint struct {
+	// protocol is ARP or NDP. A link has an endpoint for each that it can use.
 	protocol protocol
-	link     string
-	index    int
-	mac      mac
+	// link is the name of the interface.
+	link string
+	// index is the kernel's number for it, which changes if the interface is created again.
+	index int
+	// mac is the interface's hardware address, from which all frames are sent.
+	mac mac
 }
 
 // endpoints returns the endpoints of all usable links.

@@ -52,8 +52,11 @@ func openLookout(link lb.Link, p protocol) (Conn, error) {
 
 // packetConn is a packet socket that is bound to a link.
 type packetConn struct {
+	// File reads and writes the frames.
 	*os.File
+	// memberships joins the multicast groups, on other sockets.
 	*memberships
+	// filter builds the BPF program for a list of targets.
 	filter func(index int, targets []span) []bpf.Instruction
 }
 
@@ -89,11 +92,17 @@ func (c *packetConn) Close() error { return errors.Join(c.File.Close(), c.leaveA
 // (RFC 3810). Switches with MLD snooping need these reports. One socket holds a limited number of groups (net.core.optmem_max), so there may be several
 // sockets.
 type memberships struct {
-	index   int        // of the link
-	mu      sync.Mutex // leaveAll may be called while Join or Leave runs
-	closed  bool
+	// index is the kernel's number for the link.
+	index int
+	// mu guards the remaining fields, because leaveAll may be called while Join or Leave runs.
+	mu sync.Mutex
+	// closed is set by leaveAll. Join fails from then on.
+	closed bool
+	// sockets holds the descriptors. New groups go to the last one, and another is opened when that
+	// is full.
 	sockets []int
-	joined  map[netip.Addr]int // for each group, the socket that holds the membership
+	// joined maps each group to the socket that holds its membership.
+	joined map[netip.Addr]int
 }
 
 // Join joins a multicast group on this link.

@@ -17,8 +17,10 @@ type Stats struct {
 
 // AddressStats counts the frames of one address since this node gained it.
 type AddressStats struct {
+	// Address is the IP address that the frames were about.
 	Address netip.Addr
-	Role    lb.Role
+	// Role is how this node answers for it now.
+	Role lb.Role
 	// Requests counts ARP requests and neighbor solicitations for the address on permitted links.
 	Requests uint64
 	// Responses counts the replies to these requests.

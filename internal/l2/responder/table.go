@@ -15,14 +15,20 @@ type table []*entry
 // entry is one announced address. If the links or the role of the address change, the address gets a new entry with the same counters. If
 // this node loses the address and gains it again, the address gets new counters.
 type entry struct {
+	// Announcement says on which links and in which role this node answers. It never changes.
 	lb.Announcement
+	// counters is shared with the earlier entries of the address, since this node gained it.
 	*counters
 }
 
 // counters count the frames of an address since this node gained it.
 type counters struct {
-	requests   atomic.Uint64
-	responses  atomic.Uint64
+	// requests counts the requests that were to be answered.
+	requests atomic.Uint64
+	// responses counts the replies that were sent.
+	responses atomic.Uint64
+	// gratuitous counts the gratuitous frames that were sent. The first one causes a call of
+	// Config.Gained.
 	gratuitous atomic.Uint64
 }
 

@@ -8,14 +8,19 @@ import (
 
 // client is a machine with an ARP cache. It keeps a connection open to each Service.
 type client struct {
+	// name stands for the client in the story.
 	name string
 	// checks means that the client checks its cache entries, as Linux does: three unicast requests, then three broadcasts.
 	checks bool
-	cache  [maxAddresses]entry
+	// cache has an entry for each address, by service.index. Replies and gratuitous frames change
+	// it.
+	cache [maxAddresses]entry
 }
 
 type entry struct {
-	mac lb.MAC // zero if there is no entry
+	// mac is where the client sends its packets. It is zero before the first answer, and after six
+	// failures.
+	mac lb.MAC
 	// failures counts the unanswered requests.
 	failures int
 	// missedFrame means that the last gratuitous frame was lost. The next one is not: no protocol could help if all were.

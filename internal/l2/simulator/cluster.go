@@ -13,39 +13,58 @@ import (
 
 // cluster holds the objects of the API server.
 type cluster struct {
+	// objects holds the Node object of each node, by index. Faults change its flags.
 	objects []lb.Node
-	// preferred and unselected are nodes that the L2Advertisement prefers or does not select, or nil.
-	preferred, unselected *node
-	// services holds the addresses that have clients, and begins with the first one of each Service. "known" has the spare address, too.
-	services, known []*service
-	// version counts the changes of the Nodes and the configuration. view is that version.
+	// preferred is the node that the L2Advertisement prefers, or nil.
+	preferred *node
+	// unselected is the node that the L2Advertisement does not select, or nil.
+	unselected *node
+	// services holds the addresses that have clients, and begins with the first one of each
+	// Service.
+	services []*service
+	// known holds the same addresses, and the spare one.
+	known []*service
+	// version counts the changes of the Nodes and the configuration.
 	version int
-	view    plan.View
+	// view holds the Nodes and the configuration in that version, as speakers get them.
+	view plan.View
 }
 
 // service is one address of a Service. If Scenario.Shared is set, a younger Service has the same addresses and the same pods.
 type service struct {
-	index   int
+	// index is the position in cluster.known, and in all arrays that have an element for each
+	// address.
+	index int
+	// address is the IP address that clients ask for.
 	address netip.Addr
+	// workload is shared with the other addresses of the Service.
 	*workload
 }
 
 // workload is what the addresses of a Service have in common.
 type workload struct {
 	// id is the index of the Service's first address.
-	id        int
+	id int
+	// addresses are those in the Service's status. The fault AddressToggled replaces the slice.
 	addresses []netip.Addr
-	homes     lb.Homes
-	local     bool
+	// homes is what the controller has recorded last. It is empty for a Service with one address.
+	homes lb.Homes
+	// local means that the Service has externalTrafficPolicy Local.
+	local bool
 	// pods has an entry for each node.
-	pods    []pod
+	pods []pod
+	// version counts the changes of the Service and its pods. A speaker that has another one is out
+	// of date.
 	version int
 }
 
 type pod struct {
 	// id is 0 if there is no pod.
-	id                   int
-	serving, terminating bool
+	id int
+	// serving means that the pod answers clients. It stays true while the pod terminates.
+	serving bool
+	// terminating means that the pod is being replaced, and is gone at the end of the fault.
+	terminating bool
 	// pending means that kube-proxy on the pod's node does not forward to it yet.
 	pending bool
 }

@@ -10,12 +10,15 @@ import (
 
 // controller judges the reports of the speakers about dead nodes. Kubernetes counts all nodes as Ready.
 type controller struct {
+	// reports holds the silent nodes that each speaker has last written to the API server.
 	reports map[lb.NodeName][]lb.Silence
-	// reportedAt holds the time at which each report last changed. deadNodes have been found dead, and are still suspected.
+	// reportedAt holds the time at which each report last changed. It expires after the reportLife.
 	reportedAt map[lb.NodeName]time.Duration
-	deadNodes  []lb.NodeName
-	// placing means that the controller is about to look at the homes. homesAt is the time of their last change.
+	// deadNodes lists the nodes that have been found dead, as long as some report suspects them.
+	deadNodes []lb.NodeName
+	// placing means that a timer runs after which the controller looks at the homes.
 	placing bool
+	// homesAt is when the homes last changed.
 	homesAt time.Duration
 }
 

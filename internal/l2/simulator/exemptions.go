@@ -29,18 +29,26 @@ const (
 
 // finding is a violation, unless an exemption covers it. A field is nil if it does not apply.
 type finding struct {
-	kind      findingKind
+	// kind selects the exemptions that may apply.
+	kind findingKind
+	// invariant is the number in the comment of this package.
 	invariant int
-	service   *service
-	// node is the node that the finding is about, and "to" the node that gets the client of a broken connection.
-	node, to *node
+	// service is the address that the finding is about.
+	service *service
+	// node is the node that the finding is about.
+	node *node
+	// to is the node that gets the client of a broken connection.
+	to *node
 }
 
 // exemption is a fact that no speaker can know, or a rule that the manual states. The page "Guarantees and limits" lists by symptom what users
 // see of each, so change that table with this one.
 type exemption struct {
-	name    string
-	kinds   findingKind
+	// name appears in the story and in the Tally.
+	name string
+	// kinds has a bit for each kind of finding that the exemption can cover.
+	kinds findingKind
+	// applies reports whether it covers a finding of such a kind now.
 	applies func(*world, finding) bool
 }
 

@@ -12,10 +12,14 @@ const steadyTime = 3500 * ms
 
 // condition is what the other speakers can notice of a node.
 type condition struct {
+	// reaches says for each link whether frames pass between the node and the hosts.
 	reaches [2]bool
-	macs    [2]lb.MAC
-	paused  bool
-	speaks  bool
+	// macs holds the MAC address of each link.
+	macs [2]lb.MAC
+	// paused means that the whole node stands still.
+	paused bool
+	// speaks means that its speaker runs.
+	speaks bool
 }
 
 // recordConditions has to be called after each change of the world.
@@ -41,8 +45,11 @@ func (w *world) isWhole(n *node) bool {
 
 // failover is the loss of a node that has clients.
 type failover struct {
-	from    *node
-	at      time.Duration
+	// from is the node that the fault hits.
+	from *node
+	// at is the time of the fault.
+	at time.Duration
+	// promise is the time within which the clients have to leave the node.
 	promise time.Duration
 	// served says for each Service whether the node had clients, and served them.
 	served [maxAddresses]bool

@@ -55,9 +55,15 @@ const (
 
 // description says how long a kind of fault can last, and how to inject it. A fault returns its repair, or nil if it is not possible right now.
 type description struct {
-	name              string
-	shortest, longest time.Duration
-	inject            func(*world, *node, Fault) (repair func())
+	// name stands for the kind in scenario files.
+	name string
+	// shortest is the lowest duration that Generate draws.
+	shortest time.Duration
+	// longest is the highest duration that Generate draws. It may prolong the last faults beyond
+	// that.
+	longest time.Duration
+	// inject begins the fault on a node.
+	inject func(*world, *node, Fault) (repair func())
 }
 
 func (k Kind) describe() description {

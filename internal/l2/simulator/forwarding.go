@@ -9,21 +9,32 @@ import (
 type programs struct {
 	// rules holds the pods of each Service as kube-proxy last saw them. It is nil from a boot until kube-proxy has written its rules.
 	rules [maxAddresses][]pod
-	// proxyStarted means that kube-proxy has started since the boot, and proxyStopped that it is not running now. Its rules stay in the kernel.
-	proxyStarted, proxyStopped bool
+	// proxyStarted means that kube-proxy has started since the boot. It starts with the first
+	// speaker.
+	proxyStarted bool
+	// proxyStopped means that the fault ProxyStops lasts. The rules stay in the kernel.
+	proxyStopped bool
 	// frozen means that only the kernel works.
 	frozen bool
-	// apiLost and tunnelBlocked count faults. unrouted means that the pod network has not started since the boot.
-	apiLost, tunnelBlocked int
-	unrouted               bool
+	// apiLost counts the lasting faults that keep the node from the API server.
+	apiLost int
+	// tunnelBlocked counts the lasting faults that drop the tunnel of its pod network.
+	tunnelBlocked int
+	// unrouted means that the pod network has not started since the boot.
+	unrouted bool
 	// troubled is the last period of any fault of the programs.
 	troubled period
 	// unavailableSince is the time at which the Node last got the condition NetworkUnavailable.
 	unavailableSince time.Duration
 }
 
-// period is a span of time. It ends "forever" while it lasts.
-type period struct{ began, ended time.Duration }
+// period is a span of time.
+type period struct {
+	// began is the start. A period that follows within the gap keeps the earlier one.
+	began time.Duration
+	// ended is the end, or forever while the period lasts.
+	ended time.Duration
+}
 
 // gap is the shortest time between two periods that speakers can tell apart.
 const gap = 3 * time.Second

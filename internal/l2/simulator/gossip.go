@@ -9,22 +9,28 @@ import (
 
 // gossip is what memberlist knows in one speaker.
 type gossip struct {
+	// report is the metadata that this speaker has published last.
 	report liveness.Metadata
 	// members has an entry for each node.
 	members []member
 	// searching means that the speaker looks for missing speakers right now.
 	searching bool
-	// states counts the States that the speaker has sent since countedSince.
-	states       int
+	// states counts the States that the speaker has sent since countedSince, to notice a flood.
+	states int
+	// countedSince is when that count last started again, which it does after a second.
 	countedSince time.Duration
 }
 
 type member struct {
+	// listed means that memberlist counts the node's speaker as alive.
 	listed bool
+	// report is the metadata of that speaker as last noticed. It lags behind what that one
+	// publishes.
 	report liveness.Metadata
-	// pending is the change that gossip is about to notice. Its timer is void unless it has the number "turn".
+	// pending is the change that gossip is about to notice.
 	pending change
-	turn    int
+	// turn grows whenever pending is set. A timer from an earlier turn is void.
+	turn int
 }
 
 type change int

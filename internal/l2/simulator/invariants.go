@@ -16,8 +16,10 @@ const afterTime = 8 * time.Second
 type Violation struct {
 	// Invariant is the number in the comment of this package.
 	Invariant int
-	At        time.Duration
-	What      string
+	// At is the time since the cluster became ready.
+	At time.Duration
+	// What describes the violation for people.
+	What string
 }
 
 func (v *Violation) String() string {
@@ -26,17 +28,28 @@ func (v *Violation) String() string {
 
 // checker holds what the invariants need to know about the past.
 type checker struct {
+	// violation is the first violation, or nil.
 	violation *Violation
-	// measures means that the scenario goes on after a violation, so that its prices are complete. "hopeless" ends it anyway.
-	measures, hopeless bool
-	tally              *Tally
+	// measures means that the scenario goes on after a violation, so that its prices are complete.
+	measures bool
+	// hopeless means that a speaker floods the others or never sleeps. That ends the scenario
+	// anyway.
+	hopeless bool
+	// tally gets the counts and prices. It may be shared with earlier scenarios.
+	tally *Tally
 	// exempted holds the names of the exemptions that were needed.
 	exempted map[string]bool
-	episode  episode
-	dark     darkness
-	drains   [maxAddresses]drains
-	// changedAt is the time of the last change of the world, and evidenceAt that of the signs of a speaker.
-	changedAt, evidenceAt time.Duration
+	// episode decides which situation's promises apply. It starts again with a fault in a calm
+	// cluster.
+	episode episode
+	// dark counts the clients that have had no service since the last measurement.
+	dark darkness
+	// drains tracks for each address when the drain time of each node is over.
+	drains [maxAddresses]drains
+	// changedAt is the time of the last change of the world. The promised times count from it.
+	changedAt time.Duration
+	// evidenceAt is when the signs of any speaker last changed.
+	evidenceAt time.Duration
 	// oldSpeakers is the last period in which an older speaker ran.
 	oldSpeakers period
 	// active counts the faults that are not repaired yet.
@@ -44,7 +57,9 @@ type checker struct {
 	// alone means that one fault has hit a healthy cluster, and nothing else has happened since.
 	alone bool
 	// hitUntil holds, for each node, until when a fault of that node may move clients.
-	hitUntil    [][hitKinds]time.Duration
+	hitUntil [][hitKinds]time.Duration
+	// pausedUntil is the end of the last pause of any node. A pause within a second of it is not
+	// tolerated.
 	pausedUntil time.Duration
 	// degraded says for each address and node whether the node was degraded after the last change of the world.
 	degraded [maxAddresses][maxNodes]bool

@@ -33,8 +33,11 @@ func (p Prices) String() string {
 
 // darkness says how many clients have been without service since a time. A client counts once for each address.
 type darkness struct {
-	clients   int
-	since     time.Duration
+	// clients counts those without service at an address that has a candidate.
+	clients int
+	// since is the time of the last measurement.
+	since time.Duration
+	// situation is the one that applied then. Its price gets the dark time.
 	situation situation
 }
 

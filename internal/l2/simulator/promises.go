@@ -32,7 +32,12 @@ const (
 func (w *world) refreshTime() time.Duration { return recoveryTime + w.drainTime + 2*time.Second }
 
 // episode counts what has happened since the cluster was last calm.
-type episode struct{ moves, faults int }
+type episode struct {
+	// moves counts the planned changes.
+	moves int
+	// faults counts the other faults.
+	faults int
+}
 
 // recordEpisode has to be called before the world changes by a fault of the scenario.
 func (w *world) recordEpisode(k Kind) {

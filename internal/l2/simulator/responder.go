@@ -16,7 +16,8 @@ type responder struct {
 	table [maxAddresses]lb.Announcement
 	// bursts numbers the bursts of each Service. A new burst ends the previous one.
 	bursts [maxAddresses]int
-	macs   []lb.Neighbor
+	// macs holds the MAC addresses of the other nodes, from the last action that had any.
+	macs []lb.Neighbor
 }
 
 // burstPauses are the pauses before the frames of a burst.

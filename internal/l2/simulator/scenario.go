@@ -30,8 +30,10 @@ func (t Topology) String() string {
 // Scenario is a cluster and what happens to it.
 type Scenario struct {
 	// Seed determines all delays and losses.
-	Seed     uint64
-	Nodes    int
+	Seed uint64
+	// Nodes is the size of the cluster, from 2 to maxNodes.
+	Nodes int
+	// Topology selects the link of the clients.
 	Topology Topology
 	// Gateway means that the nodes can ping the router.
 	Gateway bool
@@ -40,31 +42,39 @@ type Scenario struct {
 	// Tolerance is the pause tolerance of all nodes.
 	Tolerance time.Duration
 	// Old is the number of nodes that start with an older speaker. A restart upgrades them.
-	Old    int
+	Old int
+	// Faults are injected at their times, and may overlap.
 	Faults []Fault
-	// Stranger means that a machine outside the cluster has an address of the pool, and later takes that of a Service, too. Proxy means that
-	// the router answers for every address.
-	Stranger, Proxy bool
-	// IPv6 means that all addresses are IPv6 addresses. Shared means that two Services use each address.
-	IPv6, Shared bool
+	// Stranger means that a machine outside the cluster has an address of the pool, and later takes
+	// that of a Service, too.
+	Stranger bool
+	// Proxy means that the router answers for every address.
+	Proxy bool
+	// IPv6 means that all addresses are IPv6 addresses.
+	IPv6 bool
+	// Shared means that two Services use each address.
+	Shared bool
 	// LongDrain makes the drain time longer than the grace of NetworkUnavailable, as it is by default.
 	LongDrain bool
 	// Services describes the Service with externalTrafficPolicy Cluster, and the local one. If it is empty, Seed determines them.
 	Services []Placement
-	// Several gives one of them more addresses. SpareFirst means that it begins with the spare address in the first place.
-	Several    Several `json:",omitempty"`
-	SpareFirst bool    `json:",omitempty"`
+	// Several gives one of the Services more addresses.
+	Several Several `json:",omitempty"`
+	// SpareFirst means that this Service begins with the spare address in the first place.
+	SpareFirst bool `json:",omitempty"`
 	// APILink is the link on which nodes reach the API server.
 	APILink int `json:",omitempty"`
-	// Strict turns off all exemptions. AsOneFault demands what is promised for one fault, even if there are several.
-	Strict     bool
+	// Strict turns off all exemptions.
+	Strict bool
+	// AsOneFault demands what is promised for one fault, even if there are several.
 	AsOneFault bool `json:",omitempty"`
 }
 
 // Placement says where a Service is.
 type Placement struct {
-	// Host is the last byte of the address, and Pods has the indexes of nodes.
+	// Host is the last byte of the Service's first address.
 	Host int
+	// Pods has the indexes of the nodes that begin with a pod.
 	Pods []int
 }
 
@@ -83,10 +93,15 @@ func (s Scenario) placementOf(service int) Placement {
 // Fault is a failure or a planned change.
 type Fault struct {
 	// At is the time since the cluster became ready.
-	At, Lasts time.Duration
-	Kind      Kind
-	// Node is the index of the node that the fault hits. Other is a second node, a link or a variant, depending on the kind.
-	Node, Other int
+	At time.Duration
+	// Lasts is the time from the fault to its repair.
+	Lasts time.Duration
+	// Kind selects what happens.
+	Kind Kind
+	// Node is the index of the node that the fault hits, modulo the number of nodes.
+	Node int
+	// Other is a second node, a link or a variant, depending on the kind.
+	Other int
 }
 
 // Generate returns the scenario of a seed. In most, faults come in groups that overlap. The others are for the other rows of the promises.

@@ -18,8 +18,14 @@ const (
 
 // checks is the state of the checks of one speaker.
 type checks struct {
-	proxy, api, podNetwork fitness.Sensor
-	signs                  fitness.Signs
+	// proxy records at each check whether kube-proxy runs.
+	proxy fitness.Sensor
+	// api records at each check whether the node reaches the API server.
+	api fitness.Sensor
+	// podNetwork records whether other nodes answer through the pod network, if a check can tell.
+	podNetwork fitness.Sensor
+	// signs is what the Machine was last told. It changes with the evidence of the sensors.
+	signs fitness.Signs
 	// checking means that the next check has a timer.
 	checking bool
 	// proven says for each node whether it has answered through the pod network, and has not been away since.

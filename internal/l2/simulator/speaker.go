@@ -13,35 +13,58 @@ import (
 
 // speaker is the process of a speaker.
 type speaker struct {
-	node      *node
-	machine   *ownership.Machine
-	old       bool
-	began     time.Duration
-	hangs     bool
+	// node is the machine on which the process runs. Once its speaker is another one, the process
+	// has ended.
+	node *node
+	// machine is the real code under test.
+	machine *ownership.Machine
+	// old means that the speaker imitates one of MetalLB. That never changes.
+	old bool
+	// began is when the process started.
+	began time.Duration
+	// hangs means that the process gets no CPU time, by the fault SpeakerHangs or Freeze.
+	hangs bool
+	// hungUntil is the end of its last hang. Its answers may be out of date for a second longer.
 	hungUntil time.Duration
 	// leaving means that the Machine has stopped, while the sockets still answer.
 	leaving bool
 
-	inbox   []ownership.Event
+	// inbox holds the events for the next step.
+	inbox []ownership.Event
+	// replies holds the replies to the pings of the last step, for the next one.
 	replies liveness.Replies
-	// next is the time for which the Machine has asked, and "wake" the time at which it gets its next step.
-	next, wake time.Duration
+	// next is the time for which the Machine has asked.
+	next time.Duration
+	// wake is the time at which the Machine gets its next step: earlier after an event, and later
+	// while the world is calm.
+	wake time.Duration
 	// repeats counts the steps in a row that asked for another step at once.
 	repeats int
 	// busyUntil is the time until which timers are punctual, because this speaker has received something.
 	busyUntil time.Duration
 
-	links               liveness.Links
-	version             int
-	serviceVersions     [2]int
-	services            [2]*plan.ServiceEndpoints
-	watching, reporting bool
+	// links are the node's links as of the last event Links.
+	links liveness.Links
+	// version is the cluster.version that the speaker has got last.
+	version int
+	// serviceVersions holds the workload.version that it has got last, for each Service.
+	serviceVersions [2]int
+	// services holds each Service as it was last delivered, to compute the next changes from.
+	services [2]*plan.ServiceEndpoints
+	// watching means that changes of the API server are on their way to the speaker.
+	watching bool
+	// reporting means that a timer runs after which the speaker tries to write its report.
+	reporting bool
 	// announces holds the status of each address.
 	announces [maxAddresses]bool
 
+	// checks stands for the speaker's checks of its node.
 	checks
+	// gossip stands for its memberlist.
 	gossip
+	// responder stands for its sockets that answer clients.
 	responder
+	// lookout stands for its sockets that detect conflicts.
 	lookout
 }
 

@@ -17,19 +17,25 @@ type strangers struct {
 	// intruded means that the stranger has the address of the first Service.
 	intruded bool
 	// missed holds the addresses for which its last answer was lost. The next one is not: no protocol could help if all were.
-	missed   map[netip.Addr]bool
+	missed map[netip.Addr]bool
+	// requests counts the controller's requests for probes, and is the ID of the last.
 	requests uint64
 }
 
 // lookout does what responder.Lookout does.
 type lookout struct {
-	listening  []netip.Addr
+	// listening holds the addresses whose frames reach the Machine, from the last action Listen.
+	listening []netip.Addr
+	// defendedAt holds the time of the last defense of each address, for invariant 8.
 	defendedAt [maxAddresses]time.Duration
-	// toldMACs holds the last MAC address that each node has told this speaker for the link of the clients. It last changed at toldAt.
+	// toldMACs holds the last MAC address that each node has told this speaker for the link of the
+	// clients.
 	toldMACs [maxNodes]lb.MAC
-	toldAt   time.Duration
-	// askedAt is the time of the last request of the controller, and "checked" the ID of the last result.
+	// toldAt is when one of those last changed.
+	toldAt time.Duration
+	// askedAt is the time of the last request of the controller.
 	askedAt time.Duration
+	// checked is the ID of the last result of a probe that was checked, so each is checked once.
 	checked uint64
 }
 

@@ -10,16 +10,26 @@ import (
 
 // Tally counts what has been checked in some scenarios. The zero value is ready for use.
 type Tally struct {
+	// Prices sums up what the clients have paid in all scenarios.
 	Prices Prices
-	// Violations counts the Scenarios that violated an invariant.
-	Scenarios, Violations int
-	// Checks counts the checks of an address after a change, and Breaks the connections that have broken.
-	Checks, Breaks int
-	// Failovers counts the failovers that kept their promised time, by that time. Late counts the others, which all come with further faults or an exemption.
+	// Scenarios counts the calls of Run.
+	Scenarios int
+	// Violations counts the scenarios that violated an invariant.
+	Violations int
+	// Checks counts the checks of an address after a change.
+	Checks int
+	// Breaks counts the connections that have broken, also those that Prices leaves out.
+	Breaks int
+	// Failovers counts the failovers that kept their promised time, by that time.
 	Failovers map[time.Duration]int
-	Late      int
-	// TimedRemovals counts the PowerCuts after which enough speakers were there to have the pods taken out.
-	PowerCuts, TimedRemovals int
+	// Late counts the failovers that took longer. They are violations, unless they come with
+	// further faults or an exemption.
+	Late int
+	// PowerCuts counts the faults of the kind PowerCut that took place.
+	PowerCuts int
+	// TimedRemovals counts the power cuts after which enough speakers were there to have the pods
+	// taken out.
+	TimedRemovals int
 	// Exempted counts the scenarios that needed an exemption, by its name.
 	Exempted map[string]int
 }

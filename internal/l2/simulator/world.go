@@ -32,44 +32,73 @@ const ms = time.Millisecond
 
 // world is the state of a running scenario.
 type world struct {
+	// Scenario is the input, and never changes.
 	Scenario
-	// phases decides when the checks of the speakers run, and "random" all other delays and losses.
-	random, phases *rand.Rand
-	story          io.Writer // nil unless a story is wanted
-	now            time.Duration
-	timers         []timer // sorted, the next one last
+	// random decides delays and losses. Each draw changes the rest of the story.
+	random *rand.Rand
+	// phases decides when the checks of the speakers run, without changing those draws.
+	phases *rand.Rand
+	// story gets a line for each thing that happens. It is nil unless a story is wanted.
+	story io.Writer
+	// now is the virtual clock. It jumps to the next timer or step.
+	now time.Duration
+	// timers holds what is scheduled, sorted with the next one last.
+	timers []timer
 
+	// nodes holds all machines by index, including those that are off.
 	nodes []*node
-	// switchOff counts the faults of each network's switch that take the carrier, and switchStuck those that leave it.
-	switchOff, switchStuck [2]int
+	// switchOff counts the lasting faults of each network's switch that take the carrier.
+	switchOff [2]int
+	// switchStuck counts the lasting faults of each switch that drop all frames, but leave the
+	// carrier.
+	switchStuck [2]int
 	// filtered holds pairs of nodes between which pings are dropped.
-	filtered     [][2]*node
+	filtered [][2]*node
+	// pingsDropped is the last period in which filtered had a pair.
 	pingsDropped period
-	drainTime    time.Duration
+	// drainTime is the drain time of all speakers. Scenario.LongDrain selects it.
+	drainTime time.Duration
+	// cluster is what the API server has.
 	cluster
+	// clients holds the Linux host and the router, from shortly before the cluster is ready.
 	clients []*client
+	// controller stands for the controller's judgment of dead nodes, and its choice of homes.
 	controller
+	// strangers stands for the other machines that answer.
 	strangers
+	// checker holds the history for the invariants, and the first violation.
 	checker
 }
 
 // node is a machine of the cluster.
 type node struct {
+	// index is the position in world.nodes, and the last byte of the node's MAC addresses.
 	index int
-	name  lb.NodeName
-	off   bool
+	// name is a letter, from A on.
+	name lb.NodeName
+	// off means that the node has no power.
+	off bool
+	// programs is the state of kube-proxy and the pod network.
 	programs
-	// condition last changed at the time conditionAt.
-	condition    condition
-	conditionAt  time.Duration
-	paused       bool
-	clockBehind  time.Duration
-	ports        [2]port
-	behindUplink bool // the node is on a second switch, whose uplink has failed
+	// condition is what the others could notice of the node after the last change of the world.
+	condition condition
+	// conditionAt is when that last changed.
+	conditionAt time.Duration
+	// paused means that the fault Pause lasts: not even the kernel answers.
+	paused bool
+	// clockBehind sums up the pauses in which the node's clock has stopped. Its speaker's time lags
+	// by that.
+	clockBehind time.Duration
+	// ports holds eth0 and eth1, whether the topology uses both or not.
+	ports [2]port
+	// behindUplink means that the node is on a second switch, whose uplink has failed.
+	behindUplink bool
 	// speaker is nil while no speaker runs.
 	speaker *speaker
-	// runsOld means that the next speaker is an older one. hadSpeaker means that one has run since the boot.
-	runsOld, hadSpeaker bool
+	// runsOld means that the next speaker imitates one of MetalLB. Its start resets that.
+	runsOld bool
+	// hadSpeaker means that a speaker has run since the boot.
+	hadSpeaker bool
 	// unsure means that the node cannot know whether its link to the clients works again.
 	unsure bool
 	// missedChange means that the node has been without gossip since a change that no two speakers could talk about.
@@ -90,12 +119,18 @@ type node struct {
 
 // port is a link of a node with its switch port.
 type port struct {
-	mac                lb.MAC
-	unplugged, blocked int
+	// mac is the link's present MAC address. The fault NewMAC changes it.
+	mac lb.MAC
+	// unplugged counts the lasting faults that have pulled the cable.
+	unplugged int
+	// blocked counts the lasting faults in which the port drops all frames, but keeps its carrier.
+	blocked int
 }
 
 type timer struct {
+	// at is the virtual time at which the timer fires.
 	at time.Duration
+	// do runs once at that time.
 	do func()
 }
 
