@@ -122,7 +122,7 @@ const (
 	NodeFrozen       Reason = "nodeFrozen"
 )
 
-// Reasons for the pods of a dead node. SilentNodes is a condition of speakers, whose message comes from [JoinSilences].
+// Reasons for the pods of a dead node. SilentNodes is a condition of speakers, whose message lists each [Silence].
 const (
 	SilentNodes      Reason = "silentNodes"
 	PodsTakenOut     Reason = "podsTakenOut"

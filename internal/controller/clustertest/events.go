@@ -37,7 +37,7 @@ func answer(r *http.Request, status int, contentType, body string) *http.Respons
 	}
 }
 
-// NewEvents returns the events since the last call. Events arrive in order, so newEvents sends a marker event and waits for it.
+// NewEvents returns the events since the last call. Events arrive in order, so it sends a marker event and waits for it.
 func (c *Cluster) NewEvents() []string {
 	c.marks++
 	mark := fmt.Sprintf("mark-%d", c.marks)

@@ -62,7 +62,7 @@ type prober struct {
 	proxies map[string]bool
 }
 
-// Options are the dependencies of a [Prober].
+// Options are the arguments of [NewProber].
 type Options struct {
 	Logger log.Logger
 	// Client writes the requests into the ConfigurationStates in Namespace.

@@ -19,7 +19,9 @@ type adapter struct {
 	logger kitlog.Logger
 }
 
-// Write logs one line such as "[DEBUG] memberlist: Stream connection".
+// Write logs one line such as:
+//
+//	[DEBUG] memberlist: Stream connection
 func (a adapter) Write(line []byte) (int, error) {
 	severity, text, _ := strings.Cut(strings.TrimSpace(string(line)), " ")
 	text = strings.TrimPrefix(text, "memberlist: ")
