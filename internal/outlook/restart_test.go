@@ -23,6 +23,7 @@ func TestAFaultOutlastsTheRestartOfItsSpeaker(t *testing.T) {
 		}
 	}
 	missing := inputWith(report.Node{}, true)
+	starting := inputWith(report.Node{Started: time.Unix(1, 0)}, true)
 	const deleted = time.Hour
 	for name, tc := range map[string]struct {
 		next  Input
@@ -30,7 +31,7 @@ func TestAFaultOutlastsTheRestartOfItsSpeaker(t *testing.T) {
 		want  fitness.Signs
 	}{
 		"no report yet":           {missing, 10 * time.Second, fitness.Signs{PodNetwork: fitness.Both(fitness.Failed)}},
-		"no result yet":           {inputWith(report.Node{}, true), 10 * time.Second, fitness.Signs{PodNetwork: fitness.Both(fitness.Failed)}},
+		"no result yet":           {starting, 10 * time.Second, fitness.Signs{PodNetwork: fitness.Both(fitness.Failed)}},
 		"the check works again":   {inputWith(reportOf(fitness.Works), true), time.Second, reportOf(fitness.Works).Signs},
 		"an earlier release":      {inputWith(report.Node{Links: &report.Links{}}, true), time.Second, fitness.Signs{}},
 		"the node is down":        {inputWith(report.Node{}, false), time.Second, fitness.Signs{}},
