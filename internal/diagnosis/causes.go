@@ -39,7 +39,7 @@ func (d *Diagnosis) allocationRemedy(s Service) string {
 	if cause == "" && d.complete {
 		cause = d.allocator.CauseFor(s.Service)
 	}
-	return ipam.Remedy(cmp.Or(cause, ipam.LegacyCause(s.Assigned.Message)))
+	return ipam.Remedy(cmp.Or(cause, ipam.GuessCause(s.Assigned.Message)))
 }
 
 // failureKey names a failed allocation. The event and the condition have the same message, whatever its wording. Events with other messages are

@@ -76,7 +76,7 @@ func TestCausesInMessagesOfEarlierReleases(t *testing.T) {
 		`no available IPs in pool "lan" for IPv4`:                                                                               "poolsFull",
 		`an IPAddressPool is invalid`:                                                                                           "",
 	} {
-		got := ipam.LegacyCause(`Failed to allocate IP for "default/web": ` + message)
+		got := ipam.GuessCause(`Failed to allocate IP for "default/web": ` + message)
 		hasRemedy := ipam.Remedy(got) != ""
 		if got != want || hasRemedy != (want != "") {
 			t.Errorf("%s: got the cause %q with the remedy %q, want %q", message, got, ipam.Remedy(got), want)
@@ -110,7 +110,7 @@ func TestWhyAPoolHasNoAddress(t *testing.T) {
 		if !strings.HasSuffix(d.Message, tc.message) || !strings.Contains(ipam.Remedy(d.Cause), tc.remedy) {
 			t.Errorf("%s: got %q with the remedy %q", name, d.Message, ipam.Remedy(d.Cause))
 		}
-		if guessed := ipam.LegacyCause(d.Message); guessed != d.Cause {
+		if guessed := ipam.GuessCause(d.Message); guessed != d.Cause {
 			t.Errorf("%s: the message alone gives the cause %q, want %q", name, guessed, d.Cause)
 		}
 	}

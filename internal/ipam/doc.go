@@ -13,7 +13,7 @@
 //   - Which addresses does a Service get? decide.go. It asks keep.go what may stay, need.go which pools fit, and find.go what is free.
 //   - How does it get several of a family? several.go has the steps, listed.go meets a list, and further.go a count.
 //   - Why does it get none? causes.go has the wording and the remedy of each cause. full.go tells apart why pools have no address.
-//     explain.go answers without recording anything. legacy.go finds the cause in the messages of older controllers.
+//     explain.go answers without recording anything. guesscause.go finds the cause in a message.
 //   - Who gets an address that becomes free? waiting.go has the lists, and serve.go works through them.
 //   - When may the status show an address? After the previous Service has stopped showing it (handover.go), and after a probe (probes.go).
 //     Until then, a Service that moves also holds what it had (moves.go).

@@ -6,9 +6,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// legacyPhrases are parts of the messages of controllers that recorded no cause, such as that of 3a6cdd68. The first match counts.
-// A phrase stays when the wording of its cause changes.
-var legacyPhrases = []struct {
+// causePhrases are parts of today's messages, and of those of earlier controllers. The first match
+// counts. A phrase stays when the wording of its cause changes.
+var causePhrases = []struct {
 	phrase string
 	cause  lb.Cause
 }{
@@ -40,10 +40,10 @@ var legacyPhrases = []struct {
 	{"no available IPs", poolsFull},
 }
 
-// LegacyCause guesses the cause from a message with the reason lb.AllocationFailed, or returns "". It is the last resort of a reader that
+// GuessCause guesses the cause from a message with the reason lb.AllocationFailed, or returns "". It is the last resort of a reader that
 // has no event with the cause, and cannot get it from [Allocator.CauseFor].
-func LegacyCause(message string) lb.Cause {
-	for _, p := range legacyPhrases {
+func GuessCause(message string) lb.Cause {
+	for _, p := range causePhrases {
 		if strings.Contains(message, p.phrase) {
 			return p.cause
 		}
