@@ -64,7 +64,7 @@ func simulate(ctx context.Context, file string) error {
 			return err
 		}
 		// A speaker pings the next two nodes by name. Only the last two simulated speakers watch real nodes, so the others need not ping.
-		machine := ownership.Config{Self: liveness.Peer{Name: lb.NodeName(name)}, Interval: 50 * time.Millisecond, Pings: liveness.Nobody}
+		machine := ownership.Config{Self: liveness.Contact{Name: lb.NodeName(name)}, Interval: 50 * time.Millisecond, Pings: liveness.Nobody}
 		if i >= simulatedSpeakers-2 {
 			machine.Pings = liveness.OnlyNodes
 		}

@@ -97,7 +97,7 @@ func (m *member) run(ctx context.Context, key []byte) (err error) {
 	m.watcher = newWatcher(m, announcer)
 	m.driver = driver.New(m.logger, driver.Config{
 		Machine: ownership.Config{
-			Self:     liveness.Peer{Name: lb.NodeName(m.node)},
+			Self:     liveness.Contact{Name: lb.NodeName(m.node)},
 			Interval: pingInterval,
 			HangTime: silenceTime,
 			Inputs:   apiaddress.Inputs(m.address, m.tolerance),

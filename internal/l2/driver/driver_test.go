@@ -59,7 +59,7 @@ func TestANewSpeakerLearnsTheHoldersOverGossip(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		config := ownership.Config{Self: liveness.Peer{Name: nodes[node]}, Pings: liveness.Nobody}
+		config := ownership.Config{Self: liveness.Contact{Name: nodes[node]}, Pings: liveness.Nobody}
 		d := New(log.NewNopLogger(), Config{Machine: config, Members: m, Announcer: responder.New(log.NewNopLogger(), responder.Config{})})
 		d.SetLinks([]lb.Link{{Name: "eth0", ARP: true, Addrs: []netip.Prefix{netip.PrefixFrom(own, 24)}}})
 		ad := lb.L2Advertisement{Pools: []lb.PoolName{"pool"}, Nodes: nodes, Preferences: []lb.Preference{{Nodes: nodes[1:], Weight: 1}}}

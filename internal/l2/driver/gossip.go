@@ -43,7 +43,7 @@ func LeaveMessage(node lb.NodeName, returns bool) []byte {
 
 // Found implements [gossip.Handler], like the methods below.
 func (g gossipHandler) Found(m gossip.Member) {
-	g.Post(liveness.Member{Peer: liveness.Peer{Name: lb.NodeName(m.Name), Addr: m.Addr}, Metadata: liveness.ParseMetadata(m.Metadata)})
+	g.Post(liveness.Member{Contact: liveness.Contact{Name: lb.NodeName(m.Name), Addr: m.Addr}, Metadata: liveness.ParseMetadata(m.Metadata)})
 }
 
 func (g gossipHandler) Lost(name string, silent time.Duration) {
@@ -70,7 +70,7 @@ func (g gossipHandler) Searched() {
 	close(g.searched)
 }
 
-func memberOf(p liveness.Peer) gossip.Member {
+func memberOf(p liveness.Contact) gossip.Member {
 	return gossip.Member{Name: string(p.Name), Addr: p.Addr}
 }
 
@@ -96,7 +96,7 @@ func (g gossipHandler) carryOut(a *ownership.Actions) {
 	}
 }
 
-func (g gossipHandler) probe(p liveness.Peer) {
+func (g gossipHandler) probe(p liveness.Contact) {
 	answered := g.Members.Probe(memberOf(p))
 	if answered {
 		g.offer(liveness.Pong(p.Name), false)

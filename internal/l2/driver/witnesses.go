@@ -32,7 +32,7 @@ func (d *Driver) ExchangeFailures() Failures {
 	f := Failures{Reports: map[lb.NodeName][]lb.Silence{}}
 	reports := d.witnesses.current()
 	var own []ownership.Report
-	var receivers []liveness.Peer
+	var receivers []liveness.Contact
 	d.Inspect(func(m *ownership.Machine) {
 		nodes := m.Nodes()
 		f.Isolated = nodes.Isolated
@@ -50,7 +50,7 @@ func (d *Driver) ExchangeFailures() Failures {
 			if n.Unreachable {
 				f.Unreachable = append(f.Unreachable, n.Name)
 			} else if n.Alive && n != nodes.Self {
-				receivers = append(receivers, n.Peer)
+				receivers = append(receivers, n.Contact)
 			}
 		}
 	})

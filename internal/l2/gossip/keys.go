@@ -29,7 +29,7 @@ const (
 //
 // The same mechanism handles a change of the secret: two members switch to the new key as soon as both have that key.
 type keyring struct {
-	// mu guards secret, keys and peers, and the times in their elements.
+	// mu guards secret, keys and inUse, and the times in their elements.
 	mu sync.Mutex
 	// secret is the last content of the key file that was not empty. It shows whether that has
 	// changed.
@@ -37,8 +37,8 @@ type keyring struct {
 	// keys holds the two keys of the current secret, and then older ones that are still in use. It
 	// is empty if gossip is not encrypted.
 	keys []*key
-	// peers holds the key that each address uses, from its first message that could be decrypted.
-	peers map[netip.Addr]*peerKey
+	// inUse holds the key that each address uses, from its first message that could be decrypted.
+	inUse map[netip.Addr]*memberKey
 	// unknown signals the arrival of a message that no key can decrypt.
 	unknown wake.Signal
 }
@@ -55,8 +55,8 @@ type key struct {
 	used time.Time
 }
 
-// peerKey is the key that a member uses.
-type peerKey struct {
+// memberKey is the key that a member uses.
+type memberKey struct {
 	// key decrypted the member's last message, unless that was of an older secret than one before.
 	*key
 	// offered is when the member last got a second copy of a packet, encrypted with the current
@@ -65,7 +65,7 @@ type peerKey struct {
 }
 
 func newKeyring(secret []byte) *keyring {
-	k := &keyring{peers: map[netip.Addr]*peerKey{}, unknown: wake.New()}
+	k := &keyring{inUse: map[netip.Addr]*memberKey{}, unknown: wake.New()}
 	k.set(secret)
 	return k
 }
@@ -93,7 +93,7 @@ func (k *keyring) set(secret []byte) (changed bool) {
 	k.keys = slices.DeleteFunc(k.keys, func(old *key) bool {
 		return old.generation != k.keys[0].generation && time.Since(old.used) > oldKeyLifetime
 	})
-	maps.DeleteFunc(k.peers, func(_ netip.Addr, p *peerKey) bool { return !slices.Contains(k.keys, p.key) })
+	maps.DeleteFunc(k.inUse, func(_ netip.Addr, p *memberKey) bool { return !slices.Contains(k.keys, p.key) })
 	return changed
 }
 
@@ -127,7 +127,7 @@ func (k *keyring) encrypted() bool {
 func (k *keyring) packetKeys(to netip.Addr) []*key {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	p, known := k.peers[to]
+	p, known := k.inUse[to]
 	if !known {
 		return slices.Clone(k.keys)
 	}
@@ -142,7 +142,7 @@ func (k *keyring) packetKeys(to netip.Addr) []*key {
 func (k *keyring) streamKey(to netip.Addr) *key {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if p, known := k.peers[to]; known {
+	if p, known := k.inUse[to]; known {
 		return p.key
 	}
 	if len(k.keys) > 0 {
@@ -155,14 +155,14 @@ func (k *keyring) streamKey(to netip.Addr) *key {
 func (k *keyring) isMember(addr netip.Addr) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.peers[addr] != nil
+	return k.inUse[addr] != nil
 }
 
 // forget drops the recorded key of a member, so that the next packets are sent with every key. The member may have restarted with another key.
 func (k *keyring) forget(member netip.Addr) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	delete(k.peers, member)
+	delete(k.inUse, member)
 }
 
 // The format of memberlist's encrypted messages: the version, a nonce, and the ciphertext with its tag.
@@ -200,7 +200,7 @@ func (k *keyring) decrypt(from netip.Addr, sealed, additional []byte) ([]byte, *
 func (k *keyring) candidates(from netip.Addr) []*key {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if p, known := k.peers[from]; known {
+	if p, known := k.inUse[from]; known {
 		return append([]*key{p.key}, k.keys...)
 	}
 	return slices.Clone(k.keys)
@@ -212,8 +212,8 @@ func (k *keyring) heard(from netip.Addr, used *key) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	used.used = time.Now()
-	if p, known := k.peers[from]; !known {
-		k.peers[from] = &peerKey{key: used}
+	if p, known := k.inUse[from]; !known {
+		k.inUse[from] = &memberKey{key: used}
 	} else if used.generation >= p.generation {
 		p.key = used
 	}

@@ -131,8 +131,8 @@ func TestAChangedSecretDoesNotSplitTheRing(t *testing.T) {
 		wait(t, m, "node-1", "node-2", "node-3")
 	}
 	m2.SetSecretKey([]byte("new"))
-	usesNew := func(m *Members, peer int) bool {
-		return m.transport.streamKey(netip.MustParseAddr(l.addr(peer))).generation == 1
+	usesNew := func(m *Members, remote int) bool {
+		return m.transport.streamKey(netip.MustParseAddr(l.addr(remote))).generation == 1
 	}
 	await(t, "nodes 1 and 2 use the new key", func() bool { return usesNew(m1, 2) && usesNew(m2, 1) })
 }

@@ -35,8 +35,8 @@ type stream struct {
 	net.Conn
 	// transport has the keys, and says whether plain text is accepted.
 	transport *transport
-	// peer is the IP address of the other side, which selects the key.
-	peer netip.Addr
+	// remote is the IP address of the other side, which selects the key.
+	remote netip.Addr
 	// key encrypts what this side writes, and is nil for plain text. It becomes the key of a
 	// received message.
 	key *key
@@ -48,10 +48,10 @@ type stream struct {
 	release func()
 }
 
-func (t *transport) newStream(conn net.Conn, peer netip.Addr) *stream {
-	s := &stream{Conn: conn, transport: t, peer: peer.Unmap(), release: func() {}}
+func (t *transport) newStream(conn net.Conn, remote netip.Addr) *stream {
+	s := &stream{Conn: conn, transport: t, remote: remote.Unmap(), release: func() {}}
 	if t.config.GossipVerifyOutgoing {
-		s.key = t.streamKey(s.peer)
+		s.key = t.streamKey(s.remote)
 	}
 	return s
 }
@@ -103,7 +103,7 @@ func (s *stream) receive() error {
 	if _, err := io.CopyN(&sealed, s.Conn, int64(size)); err != nil {
 		return err
 	}
-	message, used, err := s.transport.decrypt(s.peer, sealed.Bytes(), header[:])
+	message, used, err := s.transport.decrypt(s.remote, sealed.Bytes(), header[:])
 	if err != nil {
 		return err
 	}

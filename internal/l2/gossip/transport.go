@@ -266,8 +266,8 @@ func (t *transport) receiveStream(s *stream) {
 		}
 	}
 	if errors.Is(err, errUnknownKey) {
-		t.paths.recordKey(netip.AddrPortFrom(s.peer, uint16(t.config.BindPort)), false)
+		t.paths.recordKey(netip.AddrPortFrom(s.remote, uint16(t.config.BindPort)), false)
 	}
-	level.Debug(t.logger).Log("msg", "gossip connection refused", "from", s.peer, "error", err)
+	level.Debug(t.logger).Log("msg", "gossip connection refused", "from", s.remote, "error", err)
 	_ = s.Close()
 }

@@ -43,7 +43,7 @@ func (g *Grader) updateFreeze(n *liveness.Node) (frozen bool) {
 	if g.now >= f.askedAt+ProxyTimeout {
 		f.askedAt = g.now
 		g.freezes[n.Name] = f
-		g.out.AskProxies = append(g.out.AskProxies, n.Peer)
+		g.out.AskProxies = append(g.out.AskProxies, n.Contact)
 	}
 	g.recheckAt(f.askedAt + ProxyTimeout)
 	return f.frozen

@@ -39,7 +39,7 @@ type Result struct {
 	// Matters means that an election may now have another result.
 	Matters bool
 	// AskProxies are the nodes for which the Grader needs a call of ProxyAnswered.
-	AskProxies []liveness.Peer
+	AskProxies []liveness.Contact
 	// Next is the time of the next update, if nothing changes earlier.
 	Next liveness.Time
 }

@@ -70,13 +70,13 @@ func worse(a, b fitness.Evidence) fitness.Evidence {
 }
 
 // OwnSigns decides what this speaker says about its node. While it catches up, it goes on saying the same about the API server.
-func (g *Grader) OwnSigns(now liveness.Time, peers []*liveness.Node, catchesUp bool) fitness.Signs {
+func (g *Grader) OwnSigns(now liveness.Time, others []*liveness.Node, catchesUp bool) fitness.Signs {
 	own := &g.own
 	before := own.told
 	own.told = own.checked
 	for _, check := range heritable {
 		inherited := check(&own.inherited)
-		if inherited.IsBad() && own.stillCounts(now, peers, check) {
+		if inherited.IsBad() && own.stillCounts(now, others, check) {
 			*check(&own.told) = *inherited
 		} else {
 			*inherited = fitness.Unchecked
@@ -90,9 +90,9 @@ func (g *Grader) OwnSigns(now liveness.Time, peers []*liveness.Node, catchesUp b
 
 // stillCounts reports whether the inherited evidence of a check is the best that there is. If the check works nowhere, the cluster may have changed
 // so that it cannot work.
-func (own *ownSigns) stillCounts(now liveness.Time, peers []*liveness.Node, check func(*fitness.Signs) *fitness.Evidence) bool {
+func (own *ownSigns) stillCounts(now liveness.Time, others []*liveness.Node, check func(*fitness.Signs) *fitness.Evidence) bool {
 	checked := *check(&own.checked)
 	awaitsResult := checked == fitness.Unchecked && now < own.inheritedAt+firstResultTime
-	worksElsewhere := slices.ContainsFunc(peers, func(n *liveness.Node) bool { return check(new(SignsOf(n.Signs))).IsGood() })
+	worksElsewhere := slices.ContainsFunc(others, func(n *liveness.Node) bool { return check(new(SignsOf(n.Signs))).IsGood() })
 	return awaitsResult || checked.WithoutRoutes() == fitness.Silent && worksElsewhere
 }

@@ -16,7 +16,7 @@ type Actions struct {
 	// Pings need the event [Unsent] if they cannot be sent.
 	Pings []Target
 	// SpeakerProbes are the speakers to ping over gossip.
-	SpeakerProbes []Peer
+	SpeakerProbes []Contact
 	// Publish is the new gossip metadata, unless it is nil.
 	Publish *Metadata
 	// Send holds the messages for other speakers.
@@ -56,7 +56,7 @@ type NodeAddress struct {
 // Send is a Notice, which may be lost, or a State, which needs TCP and has one receiver.
 type Send struct {
 	// To lists the receivers.
-	To []Peer
+	To []Contact
 	// Notice is the message if State is nil.
 	Notice Notice
 	// State is nil if the message is a Notice.
@@ -78,15 +78,15 @@ func (t *Tracker) note(text string, node lb.NodeName, link string) {
 }
 
 func (t *Tracker) sendTo(n *node, notice Notice) {
-	t.out.Send = append(t.out.Send, Send{To: []Peer{n.Peer}, Notice: notice})
+	t.out.Send = append(t.out.Send, Send{To: []Contact{n.Contact}, Notice: notice})
 }
 
 // broadcast sends a notice to all speakers that may run.
 func (t *Tracker) broadcast(notice Notice) {
-	to := make([]Peer, 0, len(t.peers))
-	for _, n := range t.peers {
+	to := make([]Contact, 0, len(t.others))
+	for _, n := range t.others {
 		if t.inGossip(n) {
-			to = append(to, n.Peer)
+			to = append(to, n.Contact)
 		}
 	}
 	t.out.Send = append(t.out.Send, Send{To: to, Notice: notice})

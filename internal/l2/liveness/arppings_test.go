@@ -20,7 +20,7 @@ func unnumberedLink(t *testing.T) (*fixture, *link) {
 	}
 	f := threeNodes(events...)
 	f.need.UnnumberedLinks = []string{"eth1"}
-	for i, n := range f.peers {
+	for i, n := range f.others {
 		n.details.Links = []Link{{Name: "eth1", MAC: lb.MAC{2, 1, byte(i)}}}
 	}
 	f.step()

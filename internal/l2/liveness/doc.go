@@ -1,6 +1,6 @@
 // Package liveness is the failure detector for links, nodes and speakers. It has no goroutines,
 // locks, clocks or sockets, and knows no Services. Its result is a [View]. A step of the [Tracker]
-// is: Begin; Handle or Receive for each event; EndEvents; UpdatePeers and UpdateSelf if the View is
+// is: Begin; Handle or Receive for each event; EndEvents; UpdateOthers and UpdateSelf if the View is
 // out of date; Finish.
 //
 // # The health of a node

@@ -26,8 +26,8 @@ type Links []lb.Link
 // NotForwarding lists the sysctls that turn the forwarding of packets off.
 type NotForwarding []string
 
-// Peer is the speaker of a node, with its gossip address.
-type Peer struct {
+// Contact names a node, and says where its speaker can be reached.
+type Contact struct {
 	// Name is the name of the Kubernetes node.
 	Name lb.NodeName
 	// Addr is the address and port on which its speaker listens for gossip.
@@ -35,15 +35,15 @@ type Peer struct {
 }
 
 // Pods are the nodes with a speaker pod at the start of this speaker, whether its speaker runs or not.
-type Pods []Peer
+type Pods []Contact
 
 // Searched means that the first search for the other speakers has ended.
 type Searched struct{}
 
 // Member is a speaker that gossip has found, or whose metadata has changed.
 type Member struct {
-	// Peer names the speaker, and has its present gossip address.
-	Peer
+	// Contact names the speaker, and has its present gossip address.
+	Contact
 	// Metadata is what the speaker publishes. A State may have brought a newer version already.
 	Metadata Metadata
 }

@@ -37,7 +37,7 @@ func eth(index int, addrs ...string) lb.Link {
 
 // member returns a speaker on the node with this name. The first prefix has its gossip address.
 func member(name lb.NodeName, prefixes ...string) Member {
-	m := Member{Peer: Peer{name, netip.AddrPortFrom(netip.MustParsePrefix(prefixes[0]).Addr(), 7946)}}
+	m := Member{Contact: Contact{name, netip.AddrPortFrom(netip.MustParsePrefix(prefixes[0]).Addr(), 7946)}}
 	for i, p := range prefixes {
 		m.Metadata.Networks = append(m.Metadata.Networks, plan.Networks([]lb.Link{eth(i, p)})...)
 	}
@@ -51,7 +51,7 @@ var pool = Cluster{
 }
 
 func newFixture(c Config, events ...Event) *fixture {
-	c.Self = Peer{"a", netip.MustParseAddrPort("10.0.0.1:7946")}
+	c.Self = Contact{"a", netip.MustParseAddrPort("10.0.0.1:7946")}
 	c.FirstMetadata = Metadata{Unusable: true, Incarnation: 1}
 	c.RestartTime = 30 * time.Second
 	f := &fixture{Tracker: New(c), need: Demand{Pings: true}, pinged: map[Target]int{}}
@@ -73,7 +73,7 @@ func (f *fixture) step(events ...Event) {
 		f.Handle(e)
 	}
 	if outdated := f.EndEvents(); outdated {
-		f.UpdatePeers()
+		f.UpdateOthers()
 		f.UpdateSelf("signs", "")
 	}
 	a := f.Finish(f.need, Never)

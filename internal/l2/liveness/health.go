@@ -55,8 +55,8 @@ func subset(some, all []lb.Network) bool {
 	return !slices.ContainsFunc(some, func(n lb.Network) bool { return !slices.Contains(all, n) })
 }
 
-func (t *Tracker) updatePeers() {
-	for _, n := range t.peers {
+func (t *Tracker) updateOthers() {
+	for _, n := range t.others {
 		t.confirmIncarnation(n)
 		t.restorePaths(n)
 		t.limitGrace(n)

@@ -296,7 +296,7 @@ func (t *Tracker) nextState(l *link) linkState {
 		return cutOff
 	case l.state == up, l.state == recovering && t.now >= l.until:
 		return up
-	case !t.start.done || !slices.ContainsFunc(t.peers, t.alive):
+	case !t.start.done || !slices.ContainsFunc(t.others, t.alive):
 		return up // no other node announces, so a pause would only prolong the outage
 	}
 	return recovering

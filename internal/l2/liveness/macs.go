@@ -28,7 +28,7 @@ func (t *Tracker) CanResolve(a netip.Addr, name string) bool {
 
 // NodeWith returns the node that is known to have one of these MAC addresses, or "".
 func (t *Tracker) NodeWith(macs ...lb.MAC) (name lb.NodeName) {
-	for _, n := range append([]*node{t.me}, t.peers...) {
+	for _, n := range append([]*node{t.me}, t.others...) {
 		if slices.ContainsFunc(macs, n.hasMAC) {
 			name = n.Name
 		}
@@ -51,7 +51,7 @@ func (t *Tracker) HasUnknownMAC(name string) bool {
 		return false
 	}
 	onThisLink := func(o lb.Neighbor) bool { return o.Link == t.own.links[i].Index }
-	return slices.ContainsFunc(t.peers, func(n *node) bool {
+	return slices.ContainsFunc(t.others, func(n *node) bool {
 		mayAnswer := t.alive(n) || n.health.Forwards || n.gossipPath.replies()
 		return mayAnswer && n.details.Links == nil && !slices.ContainsFunc(n.neighbors, onThisLink)
 	})
@@ -59,7 +59,7 @@ func (t *Tracker) HasUnknownMAC(name string) bool {
 
 // PublishesMACs reports whether another speaker has sent its MAC addresses, and would send changes.
 func (t *Tracker) PublishesMACs(name lb.NodeName) bool {
-	n := t.peer(name)
+	n := t.other(name)
 	return n != nil && n.details.Links != nil && n.health.SpeakerUp && n.member && n.gossipPath.replies()
 }
 

@@ -153,9 +153,9 @@ func (n Notice) apply(t *Tracker) {
 	case n.Leaving != "":
 		t.left(n.Leaving, n.Restarts)
 	case n.Crashed != "":
-		t.stopped(t.peer(n.Crashed), min(max(n.Silent, 0), MaxTolerance))
+		t.stopped(t.other(n.Crashed), min(max(n.Silent, 0), MaxTolerance))
 	case n.Suspect.IsValid():
-		t.pingIndirectly(n.Suspect, t.peer(n.From))
+		t.pingIndirectly(n.Suspect, t.other(n.From))
 	case n.Refuted.IsValid():
 		t.refute(n.Refuted)
 	}

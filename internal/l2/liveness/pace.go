@@ -47,7 +47,7 @@ func (t *Tracker) choosePace() {
 
 // mayRest reports whether pings would detect a failure, and nothing is suspected.
 func (t *Tracker) mayRest() bool {
-	watches := t.start.done && t.config.Interval > 0 && t.config.Pings != Nobody && len(t.peers) > 0
+	watches := t.start.done && t.config.Interval > 0 && t.config.Pings != Nobody && len(t.others) > 0
 	justChanged := t.now < max(t.own.fastPingsUntil, t.demand.LastBurstEnds)
 	if !watches || justChanged || t.own.resyncing {
 		return false

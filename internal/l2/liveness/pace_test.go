@@ -11,7 +11,7 @@ import (
 // tolerate sets the pause tolerance of some nodes.
 func (f *fixture) tolerate(tolerance time.Duration, nodes ...lb.NodeName) {
 	for _, name := range nodes {
-		if n := f.peer(name); n != nil {
+		if n := f.other(name); n != nil {
 			n.details.Tolerance = tolerance
 		} else {
 			f.step(Cluster{Nodes: pool.Nodes, Pools: pool.Pools, Tolerance: tolerance})
@@ -114,7 +114,7 @@ func TestASpeakerWithoutServicesNoticesWhatMatters(t *testing.T) {
 	f.silent = append(f.silent, ip("10.0.0.2"))
 	f.step(Gone{Name: "b"})
 	f.pass(200 * time.Millisecond)
-	if !f.peer("b").dead {
+	if !f.other("b").dead {
 		t.Error("a node that gossip has lost is not checked")
 	}
 	f.now += isolationTime + idleInterval + time.Millisecond

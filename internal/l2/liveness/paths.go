@@ -54,11 +54,11 @@ func (t *Tracker) rebuildPaths() {
 	t.own.gossip = t.findGossipLink()
 	t.eachLink(func(l *link) {
 		l.hosts = slices.DeleteFunc(l.paths, func(p *path) bool { return p.node != nil })
-		l.paths = make([]*path, 0, len(t.peers)+len(l.hosts))
+		l.paths = make([]*path, 0, len(t.others)+len(l.hosts))
 	})
 	after := t.position(t.me.Name)
-	for i := range t.peers {
-		t.addNodePaths(t.peers[(after+i)%len(t.peers)])
+	for i := range t.others {
+		t.addNodePaths(t.others[(after+i)%len(t.others)])
 	}
 	t.eachLink(func(l *link) {
 		t.addHostPaths(l)
@@ -241,7 +241,7 @@ func (l *link) chooseWatched(now Time) {
 // KnowsMAC reports whether this node can give the MAC address of a node to the clients of an
 // address. On an unnumbered link, only that node's speaker can have told it.
 func (t *Tracker) KnowsMAC(name lb.NodeName, a netip.Addr) bool {
-	n := t.peer(name)
+	n := t.other(name)
 	if n == nil || slices.ContainsFunc(t.own.links, func(l *link) bool { return l.contains(a) }) {
 		return true
 	}
@@ -254,7 +254,7 @@ func hasLink(networks []lb.Network, link string) bool {
 
 func (e Neighbors) apply(t *Tracker) {
 	for _, found := range e.Nodes {
-		if n := t.peer(found.Node); n != nil { // keep old entries: a link that is down loses its neighbors
+		if n := t.other(found.Node); n != nil { // keep old entries: a link that is down loses its neighbors
 			n.neighbors = append(slices.DeleteFunc(n.neighbors, func(o lb.Neighbor) bool { return o.Link == found.Link }), found)
 		}
 	}
@@ -276,7 +276,7 @@ func (n *node) needsLookup() bool { return n.macsStale && n.health.Forwards && !
 func (t *Tracker) listNodes() {
 	macs := make([]lb.Neighbor, 0, len(t.own.macs))
 	nodes := make([]NodeAddress, 0, len(t.own.nodes))
-	for _, n := range t.peers {
+	for _, n := range t.others {
 		first := len(macs)
 		for _, p := range n.paths {
 			i := slices.IndexFunc(n.details.Links, func(l Link) bool { return l.Name == p.remoteLink })

@@ -10,8 +10,8 @@ import "slices"
 // detectOwnPause begins a resync if this step comes much later than it was due.
 func (t *Tracker) detectOwnPause(due Time) {
 	paused := t.now-isolationTime > due
-	hasPeers := t.gossips() && len(t.peers) > 0
-	if paused && t.start.done && hasPeers {
+	hasOthers := t.gossips() && len(t.others) > 0
+	if paused && t.start.done && hasOthers {
 		t.own.resumedAt = t.now
 		t.changed = true
 		t.out.Rejoin = true
@@ -68,13 +68,13 @@ func (t *Tracker) endResync() {
 	}
 	waitEnds := t.own.resumedAt + stateWait
 	justResumed := t.own.resumedAt != 0 && t.now < waitEnds
-	if justResumed && slices.ContainsFunc(t.peers, owesState) {
+	if justResumed && slices.ContainsFunc(t.others, owesState) {
 		t.recheckAt(waitEnds)
 		return
 	}
 	waits := func(p *path) bool { return p.failed && p.returnedAt != 0 }
 	hasWaitingPath := func(n *node) bool { return slices.ContainsFunc(n.paths, waits) }
-	if t.own.resyncing && !slices.ContainsFunc(t.peers, hasWaitingPath) {
+	if t.own.resyncing && !slices.ContainsFunc(t.others, hasWaitingPath) {
 		t.own.resyncing = false
 		t.changes.Resyncing = true
 	}

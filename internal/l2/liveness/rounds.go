@@ -21,8 +21,8 @@ const (
 	failThreshold = 10
 	// silentThreshold misses in a row make a path or a link silent.
 	silentThreshold = 3
-	// fewPeers is the largest number of other nodes to which a suspicion is repeated.
-	fewPeers = 3
+	// fewOthers is the largest number of other nodes to which a suspicion is repeated.
+	fewOthers = 3
 	// Every sampleEvery rounds, one more path gets a ping: a node and its watchers may fail together.
 	sampleEvery = 5
 	// slowInterval is used if Config has no interval. hostInterval is the time between two pings to
@@ -136,7 +136,7 @@ func (t *Tracker) eachLink(do func(*link)) {
 func (t *Tracker) beginRound() {
 	r := &t.round
 	switch {
-	case len(t.peers) == 0 || t.config.Pings == Nobody:
+	case len(t.others) == 0 || t.config.Pings == Nobody:
 		r.open = false
 		r.next = Never
 		return
@@ -416,7 +416,7 @@ func (t *Tracker) handleMiss(p *path) {
 }
 
 // raiseSuspicion speeds up the rounds, and asks for indirect pings. A second request leaves enough
-// time for a refutation. With few peers, it asks in every second round: on a lossy network, two
+// time for a refutation. With few other nodes, it asks in every second round: on a lossy network, two
 // lost messages would otherwise let one of two working nodes fail, and break its connections.
 func (t *Tracker) raiseSuspicion(p *path) {
 	t.round.immediate = true
@@ -427,7 +427,7 @@ func (t *Tracker) raiseSuspicion(p *path) {
 		p.suspectedHere = true
 		t.stats.Suspicions++
 	}
-	repeats := p.missed >= silentThreshold && p.missed%2 == 1 && len(t.peers) <= fewPeers
+	repeats := p.missed >= silentThreshold && p.missed%2 == 1 && len(t.others) <= fewOthers
 	if first || second || repeats {
 		t.broadcast(Notice{Suspect: p.id, From: t.me.Name})
 	}

@@ -99,7 +99,7 @@ func (t *Tracker) isLost(l *link) bool {
 	if !l.unnumbered() {
 		return slices.ContainsFunc(l.networks, t.hasPool)
 	}
-	return l.servesPool && (l.hadCarrier || slices.ContainsFunc(t.peers, func(n *node) bool {
+	return l.servesPool && (l.hadCarrier || slices.ContainsFunc(t.others, func(n *node) bool {
 		networks := slices.Concat(n.networks, n.details.Lost)
 		return hasLink(networks, l.Name) && !lb.HasAddress(networks, l.Name)
 	}))

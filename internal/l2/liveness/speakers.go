@@ -21,8 +21,8 @@ const (
 
 // node is this node or another node.
 type node struct {
-	// Peer has the name, and the gossip address as of the last event Member, or else Pods.
-	Peer
+	// Contact has the name, and the gossip address as of the last event Member, or else Pods.
+	Contact
 	// meta is the newest Metadata, from gossip or from a State.
 	meta Metadata
 	// detailsMeta is the Metadata that came with the details. If it is older than meta, they may be
@@ -125,23 +125,23 @@ func (t *Tracker) inGossip(n *node) bool { return n.member || t.now < n.graceUnt
 
 func (n *node) isOlder() bool { return n.meta.Incarnation == 0 }
 
-// position returns the index that a node has or would have in t.peers.
+// position returns the index that a node has or would have in t.others.
 func (t *Tracker) position(name lb.NodeName) int {
-	i, _ := slices.BinarySearchFunc(t.peers, name, func(n *node, name lb.NodeName) int { return cmp.Compare(n.Name, name) })
+	i, _ := slices.BinarySearchFunc(t.others, name, func(n *node, name lb.NodeName) int { return cmp.Compare(n.Name, name) })
 	return i
 }
 
-// peer returns another node, or nil if it is unknown.
-func (t *Tracker) peer(name lb.NodeName) *node {
-	if i := t.position(name); i < len(t.peers) && t.peers[i].Name == name {
-		return t.peers[i]
+// other returns another node, or nil if it is unknown.
+func (t *Tracker) other(name lb.NodeName) *node {
+	if i := t.position(name); i < len(t.others) && t.others[i].Name == name {
+		return t.others[i]
 	}
 	return nil
 }
 
-func (t *Tracker) addPeer(p Peer) *node {
-	n := &node{Peer: p}
-	t.peers = slices.Insert(t.peers, t.position(p.Name), n)
+func (t *Tracker) addOther(p Contact) *node {
+	n := &node{Contact: p}
+	t.others = slices.Insert(t.others, t.position(p.Name), n)
 	t.own.pathsStale = true
 	t.changed = true
 	return n
@@ -152,12 +152,12 @@ func (t *Tracker) forgetDeletedNodes() {
 	if !t.start.done {
 		return
 	}
-	before := len(t.peers)
-	t.peers = slices.DeleteFunc(t.peers, func(n *node) bool {
+	before := len(t.others)
+	t.others = slices.DeleteFunc(t.others, func(n *node) bool {
 		inUse := n.member || n.health.SpeakerUp || n.health.Forwards
 		return !inUse && !t.cluster.hasNode(n.Name)
 	})
-	if len(t.peers) < before {
+	if len(t.others) < before {
 		t.own.pathsStale = true
 	}
 }
@@ -170,9 +170,9 @@ func (e Member) apply(t *Tracker) {
 	if e.Name == t.me.Name {
 		return
 	}
-	n := t.peer(e.Name)
+	n := t.other(e.Name)
 	if n == nil {
-		n = t.addPeer(e.Peer)
+		n = t.addOther(e.Contact)
 	}
 	if !n.member {
 		t.sync(n)
@@ -181,10 +181,10 @@ func (e Member) apply(t *Tracker) {
 			n.hangs = false
 		}
 	}
-	if n.Peer != e.Peer {
+	if n.Contact != e.Contact {
 		t.own.pathsStale = true
 	}
-	n.Peer = e.Peer
+	n.Contact = e.Contact
 	n.member = true
 	n.graceUntil = 0
 	n.gossipMeta = e.Metadata
@@ -256,7 +256,7 @@ func (t *Tracker) updateNetworksOf(n *node) {
 }
 
 func (e Gone) apply(t *Tracker) {
-	n := t.peer(e.Name)
+	n := t.other(e.Name)
 	if n == nil || !n.member {
 		return
 	}
@@ -307,7 +307,7 @@ func (t *Tracker) limitGrace(n *node) {
 }
 
 func (t *Tracker) left(name lb.NodeName, restarts bool) {
-	if n := t.peer(name); n != nil {
+	if n := t.other(name); n != nil {
 		n.leaving = true
 		n.wasLeaving = true
 		n.restarts = restarts
@@ -320,7 +320,7 @@ func (t *Tracker) left(name lb.NodeName, restarts bool) {
 }
 
 func (e Closed) apply(t *Tracker) {
-	if n := t.peer(lb.NodeName(e)); n != nil && t.alive(n) {
+	if n := t.other(lb.NodeName(e)); n != nil && t.alive(n) {
 		t.broadcast(Notice{Crashed: n.Name})
 		t.stopped(n, 0)
 	}
@@ -347,8 +347,8 @@ func (t *Tracker) stopped(n *node, silent time.Duration) {
 func (t *Tracker) probeSpeakers() {
 	after := t.position(t.me.Name)
 	found := false
-	for i := range t.peers {
-		n := t.peers[(after+i)%len(t.peers)]
+	for i := range t.others {
+		n := t.others[(after+i)%len(t.others)]
 		isNext := !found && n.health.SpeakerUp && n.networks != nil
 		mayContinue := !t.alive(n) && !n.leaving && (n.member || n.health.Forwards)
 		switch {
@@ -357,7 +357,7 @@ func (t *Tracker) probeSpeakers() {
 			t.probe(n)
 		case mayContinue && t.now >= n.probedAt+probeInterval:
 			n.probedAt = t.now
-			t.out.SpeakerProbes = append(t.out.SpeakerProbes, n.Peer)
+			t.out.SpeakerProbes = append(t.out.SpeakerProbes, n.Contact)
 		default:
 			n.missedProbes = 0
 		}
@@ -386,12 +386,12 @@ func (t *Tracker) probe(n *node) {
 			n.probedSince = t.now
 		}
 		n.probedAt = t.now
-		t.out.SpeakerProbes = append(t.out.SpeakerProbes, n.Peer)
+		t.out.SpeakerProbes = append(t.out.SpeakerProbes, n.Contact)
 	}
 }
 
 func (e Pong) apply(t *Tracker) {
-	n := t.peer(lb.NodeName(e))
+	n := t.other(lb.NodeName(e))
 	if n == nil {
 		return
 	}

@@ -18,8 +18,8 @@ type start struct {
 
 func (e Pods) apply(t *Tracker) {
 	for _, p := range e {
-		if p.Name != t.me.Name && t.peer(p.Name) == nil {
-			n := t.addPeer(p)
+		if p.Name != t.me.Name && t.other(p.Name) == nil {
+			n := t.addOther(p)
 			n.meta.Unusable = true
 			n.absentSince = t.now
 			n.podSeenAt = t.now
@@ -38,7 +38,7 @@ func (t *Tracker) tryToStart() {
 	if t.start.done || !hasInputs {
 		return
 	}
-	for _, n := range t.peers {
+	for _, n := range t.others {
 		if until := t.awaitedUntil(n); t.now < until {
 			t.recheckAt(until)
 			return

@@ -65,7 +65,7 @@ func (t *Tracker) Status() Status {
 		Omitted:  t.own.omitted,
 		Silences: t.own.silences,
 		Gateways: t.own.gateways,
-		Pinged:   slices.ContainsFunc(t.peers, func(n *node) bool { return n.gossipPath.replies() }),
+		Pinged:   slices.ContainsFunc(t.others, func(n *node) bool { return n.gossipPath.replies() }),
 		Stats:    t.stats,
 	}
 }

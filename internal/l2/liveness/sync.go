@@ -43,11 +43,11 @@ func (t *Tracker) sync(n *node) {
 }
 
 // Sync starts an exchange of States with the speaker of another node.
-func (t *Tracker) Sync(name lb.NodeName) { t.sync(t.peer(name)) }
+func (t *Tracker) Sync(name lb.NodeName) { t.sync(t.other(name)) }
 
 // SyncAll calls Sync for all other nodes.
 func (t *Tracker) SyncAll() {
-	for _, n := range t.peers {
+	for _, n := range t.others {
 		t.sync(n)
 	}
 }
@@ -57,7 +57,7 @@ func (t *Tracker) sendStates() {
 		return
 	}
 	t.syncDue = Never
-	for _, n := range t.peers {
+	for _, n := range t.others {
 		t.sendState(n)
 		if n.requestAt != 0 {
 			t.syncDue = min(t.syncDue, n.requestAt)
@@ -92,7 +92,7 @@ func (t *Tracker) sendState(n *node) {
 		s.Request = n.request
 	}
 	n.pendingAck = 0
-	t.out.Send = append(t.out.Send, Send{To: []Peer{n.Peer}, State: s})
+	t.out.Send = append(t.out.Send, Send{To: []Contact{n.Contact}, State: s})
 }
 
 // brokenPaths lets a new speaker know that some of its paths have replied before. Otherwise, a
@@ -109,7 +109,7 @@ func (n *node) brokenPaths() (out []LinkPair) {
 // Receive handles a State, and reports whether that comes from the present speaker of a node. It
 // proves that this speaker runs, even if gossip has not found it again yet.
 func (t *Tracker) Receive(s *State) (current bool) {
-	n := t.peer(s.From)
+	n := t.other(s.From)
 	if n == nil || s.Metadata.Incarnation == n.formerIncarnation {
 		return false
 	}

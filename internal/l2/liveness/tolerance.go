@@ -32,7 +32,7 @@ func (d damping) tolerance(now Time) time.Duration {
 
 // Tolerance returns how long another node may be silent. A false alarm raises that for a while.
 func (t *Tracker) Tolerance(name lb.NodeName) time.Duration {
-	if n := t.peer(name); n != nil {
+	if n := t.other(name); n != nil {
 		return t.tolerance(n)
 	}
 	return 0

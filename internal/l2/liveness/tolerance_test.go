@@ -9,7 +9,7 @@ import (
 func (f *fixture) loseB() time.Duration {
 	f.silent = append(f.silent, ip("10.0.0.2"))
 	began := f.now
-	for !f.peer("b").gossipPath.failed && f.now < began+5*time.Second {
+	for !f.other("b").gossipPath.failed && f.now < began+5*time.Second {
 		f.pass(time.Millisecond)
 	}
 	return f.now - began
@@ -23,7 +23,7 @@ func hiccupOfNode(f *fixture) {
 
 // hiccupOfSpeaker lets the speaker of b count as hanging, while its node replies.
 func hiccupOfSpeaker(f *fixture) {
-	f.stopped(f.peer("b"), 300*time.Millisecond)
+	f.stopped(f.other("b"), 300*time.Millisecond)
 	f.pass(200 * time.Millisecond)
 	f.step(Pong("b"))
 }
@@ -49,7 +49,7 @@ func TestWhatAFalseAlarmCosts(t *testing.T) {
 			hiccup(f)
 		}
 		f.pass(tc.later)
-		b := f.peer("b")
+		b := f.other("b")
 		if f.tolerance(b) != tc.node || f.speakerTolerance(b) != tc.speaker {
 			t.Errorf("%s: the node may be silent for %s and its speaker for %s, want %s and %s", name, f.tolerance(b), f.speakerTolerance(b), tc.node, tc.speaker)
 		}

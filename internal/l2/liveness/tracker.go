@@ -17,7 +17,7 @@ const Never = Time(math.MaxInt64)
 // Config configures a Tracker.
 type Config struct {
 	// Self is this node. Its address is invalid if gossip is off: all Nodes then count as speakers.
-	Self Peer
+	Self Contact
 	// FirstMetadata is what gossip publishes before the first step. Its Incarnation must not be 0.
 	FirstMetadata Metadata
 	// Interval is the time between two pings to a watched node, unless pace.go permits more. If it
@@ -61,9 +61,9 @@ type Tracker struct {
 
 	// me is this node. Its meta and details are what this speaker publishes.
 	me *node
-	// peers are the other nodes that have or had a speaker, sorted by name. A node is removed once
+	// others are the other nodes that have or had a speaker, sorted by name. A node is removed once
 	// it has neither a speaker nor a Node object.
-	peers []*node
+	others []*node
 	// own holds the links of this node, and what it publishes and reports.
 	own ownLinks
 	// round is the round of pings that is open, or has ended last.
@@ -99,10 +99,10 @@ type Demand struct {
 // New returns a Tracker that knows nothing yet.
 func New(c Config) *Tracker {
 	t := &Tracker{config: c, changed: true, syncDue: Never}
-	t.me = &node{Peer: c.Self, meta: c.FirstMetadata}
+	t.me = &node{Contact: c.Self, meta: c.FirstMetadata}
 	t.own.tunnel = &link{Link: lb.Link{Name: "(gossip)"}, state: up}
 	t.own.removed = map[netip.Addr]Time{}
-	t.view = View{Self: &Node{Peer: c.Self}, Gossips: t.gossips()}
+	t.view = View{Self: &Node{Contact: c.Self}, Gossips: t.gossips()}
 	return t
 }
 
@@ -123,16 +123,16 @@ func (t *Tracker) EndEvents() (outdated bool) {
 	return t.changed || t.now >= t.recheck
 }
 
-// UpdatePeers updates the link states and the health of the other nodes. UpdateSelf has to follow.
-func (t *Tracker) UpdatePeers() {
+// UpdateOthers updates the link states and the health of the other nodes. UpdateSelf has to follow.
+func (t *Tracker) UpdateOthers() {
 	t.recheck = Never
 	t.forgetDeletedNodes()
 	t.rebuildPaths()
 	t.updateLinks()
-	t.updatePeers()
+	t.updateOthers()
 	t.endResync()
 	t.tryToStart()
-	t.describePeers()
+	t.describeOthers()
 }
 
 // UpdateSelf updates what this node publishes, and returns the changes of the View.

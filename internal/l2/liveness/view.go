@@ -27,8 +27,8 @@ type View struct {
 
 // Node is what is known about a node.
 type Node struct {
-	// Peer has the node's name and gossip address.
-	Peer
+	// Contact has the node's name and gossip address.
+	Contact
 	// Health says whether the node is a candidate, and whether it can keep its clients.
 	Health
 	// Incarnation identifies its present speaker. It is 0 for a speaker of MetalLB.
@@ -110,16 +110,16 @@ func (v *View) All(yield func(*Node) bool) {
 	}
 }
 
-func (t *Tracker) describePeers() {
+func (t *Tracker) describeOthers() {
 	t.view.Started = t.start.done
 	t.view.Peers = t.view.Peers[:0]
-	for _, n := range t.peers {
+	for _, n := range t.others {
 		unreachable := n.gossipPath != nil && n.gossipPath.stillDown() && t.podsUnreachable(n)
 		if unreachable != n.view.Unreachable {
 			t.out.UnreachableChanged = true
 		}
 		n.view = Node{
-			Peer:            n.Peer,
+			Contact:         n.Contact,
 			Health:          n.health,
 			Incarnation:     n.meta.Incarnation,
 			Alive:           t.alive(n),
@@ -144,7 +144,7 @@ func (t *Tracker) describePeers() {
 func (t *Tracker) describeOwnNode() {
 	me := t.me
 	*t.view.Self = Node{
-		Peer: me.Peer, Health: me.health, Incarnation: me.meta.Incarnation, Alive: true,
+		Contact: me.Contact, Health: me.health, Incarnation: me.meta.Incarnation, Alive: true,
 		DownReason: lb.NoUsableLink, BackAt: t.own.resumedAt, Signs: me.meta.Signs, Label: me.meta.Label,
 	}
 	t.view.GossipDown = t.gossipDown()

@@ -73,8 +73,8 @@ func (t *Tracker) updateSilences() {
 	var all []lb.Silence
 	after := t.position(t.me.Name)
 	closerWitnesses := 0
-	for i := range t.peers {
-		n := t.peers[(after+i)%len(t.peers)]
+	for i := range t.others {
+		n := t.others[(after+i)%len(t.others)]
 		t.updateReport(n, closerWitnesses < witnesses)
 		if t.hasReport(n) {
 			all = append(all, n.report)
@@ -97,7 +97,7 @@ func (t *Tracker) updateWitnessSince() {
 		t.own.witnessSince = Never
 		return
 	}
-	for _, n := range t.peers {
+	for _, n := range t.others {
 		if t.justFailed(n) {
 			t.recheckAt(n.gossipPath.failedAt + reportTime)
 		}
@@ -118,7 +118,7 @@ func (t *Tracker) justFailed(n *node) bool {
 // halfFailed reports whether this node may have just ended up in the minority of a partition.
 func (t *Tracker) halfFailed() bool {
 	nodes, failed := 1, 0
-	for _, n := range t.peers {
+	for _, n := range t.others {
 		switch {
 		case t.justFailed(n):
 			nodes++

@@ -93,7 +93,7 @@ type Takeover struct {
 // Send is a message with its receivers. A message with a State needs TCP. Other messages may be lost.
 type Send struct {
 	// To lists the receivers. A State has only one.
-	To []liveness.Peer
+	To []liveness.Contact
 	// Message is the same for all of them.
 	Message Message
 }
@@ -117,7 +117,7 @@ func (m *Machine) addActions(a *liveness.Actions) {
 
 // askProxy tests whether kube-proxy on a node hangs. It needs the health check port of a Service
 // with a pod there. Without such a Service, the result would not matter.
-func (m *Machine) askProxy(n liveness.Peer) {
+func (m *Machine) askProxy(n liveness.Contact) {
 	isHere := func(e lb.Endpoint) bool { return e.Serving && e.Node == n.Name }
 	for _, s := range m.services.list {
 		port := s.ServiceEndpoints.Service.HealthCheckPort

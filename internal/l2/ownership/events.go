@@ -39,8 +39,8 @@ type Signs fitness.Signs
 
 // Pods describes the speaker pods at the start of this speaker.
 type Pods struct {
-	// Peers are the nodes with a speaker pod, whether its speaker runs or not.
-	Peers []liveness.Peer
+	// Nodes are the nodes with a speaker pod, whether its speaker runs or not.
+	Nodes []liveness.Contact
 	// Restarted means that an earlier speaker has probably run on this node since the node booted.
 	Restarted bool
 }
@@ -78,7 +78,7 @@ func (m *Machine) handle(event Event) {
 }
 
 func (e Pods) apply(m *Machine) {
-	m.tracker.Handle(liveness.Pods(e.Peers))
+	m.tracker.Handle(liveness.Pods(e.Nodes))
 	m.restarted = e.Restarted
 }
 

@@ -291,7 +291,7 @@ func TestAnOutdatedHoldStaysEnded(t *testing.T) {
 func TestARestartOfAnotherSpeakerKeepsItsSigns(t *testing.T) {
 	f := healthy(podsOn(false, "a", "b", "c"))
 	f.step(saying("b", noTunnel))
-	f.step(liveness.Member{Peer: saying("b", allWork).Peer, Metadata: FirstMetadata(8)})
+	f.step(liveness.Member{Contact: saying("b", allWork).Contact, Metadata: FirstMetadata(8)})
 	if got := f.Grades().Nodes["b"].Signs; got != noTunnel {
 		t.Errorf("signs %v while the new speaker starts", got)
 	}

@@ -10,11 +10,11 @@ import (
 
 func TestLabelsReachTheInputsInTheSameStep(t *testing.T) {
 	var got []Participant
-	m := New(Config{Self: liveness.Peer{Name: "a", Addr: netip.MustParseAddrPort("192.0.2.1:7947")}, Incarnation: 1, Inputs: func(all []Participant) []Event {
+	m := New(Config{Self: liveness.Contact{Name: "a", Addr: netip.MustParseAddrPort("192.0.2.1:7947")}, Incarnation: 1, Inputs: func(all []Participant) []Event {
 		got = all
 		return nil
 	}})
-	other := liveness.Member{Peer: liveness.Peer{Name: "b", Addr: netip.MustParseAddrPort("192.0.2.2:7947")}, Metadata: liveness.Metadata{Incarnation: 3, Seq: 1, Label: "real"}}
+	other := liveness.Member{Contact: liveness.Contact{Name: "b", Addr: netip.MustParseAddrPort("192.0.2.2:7947")}, Metadata: liveness.Metadata{Incarnation: 3, Seq: 1, Label: "real"}}
 	if a := m.Step(time.Second, Label("own"), other); a.Publish == nil || a.Publish.Label != "own" || len(got) != 2 || got[0].Label != "own" || got[1].Label != "real" {
 		t.Fatalf("published %+v, and the inputs got %+v", a.Publish, got)
 	}

@@ -22,7 +22,7 @@ const Never = liveness.Never
 // Config configures a Machine.
 type Config struct {
 	// Self is this node. Its address is invalid if gossip is off.
-	Self liveness.Peer
+	Self liveness.Contact
 	// Incarnation identifies this speaker process. It must not be zero, and should be random.
 	Incarnation uint32
 	// Interval is the time between two pings to a watched node. With zero, gossip detects failed
@@ -137,7 +137,7 @@ func (m *Machine) Step(now Time, events ...Event) *Actions {
 // update passes the nodes from the tracker to the grader, and both results to the planner.
 func (m *Machine) update() {
 	m.recheck = Never
-	m.tracker.UpdatePeers()
+	m.tracker.UpdateOthers()
 	m.updateIncarnations()
 	changes := m.updateSelf()
 	m.updateInputs()

@@ -48,7 +48,7 @@ func eth(index int, addrs ...string) lb.Link {
 
 // member returns a speaker on the node with this name. The first prefix has its gossip address.
 func member(name lb.NodeName, prefixes ...string) liveness.Member {
-	m := liveness.Member{Peer: liveness.Peer{Name: name, Addr: netip.AddrPortFrom(netip.MustParsePrefix(prefixes[0]).Addr(), 7946)}}
+	m := liveness.Member{Contact: liveness.Contact{Name: name, Addr: netip.AddrPortFrom(netip.MustParsePrefix(prefixes[0]).Addr(), 7946)}}
 	for i, p := range prefixes {
 		m.Metadata.Networks = append(m.Metadata.Networks, plan.Networks([]lb.Link{eth(i, p)})...)
 	}
@@ -56,7 +56,7 @@ func member(name lb.NodeName, prefixes ...string) liveness.Member {
 }
 
 func newFixture(c Config, events ...Event) *fixture {
-	c.Self = liveness.Peer{Name: "a", Addr: netip.MustParseAddrPort("10.0.0.1:7946")}
+	c.Self = liveness.Contact{Name: "a", Addr: netip.MustParseAddrPort("10.0.0.1:7946")}
 	c.Incarnation = 1
 	c.RestartTime = 30 * time.Second
 	f := &fixture{Machine: New(c), answers: map[netip.Addr]lb.Announcement{}}
@@ -165,7 +165,7 @@ func TestReportedTakeovers(t *testing.T) {
 	drain := change(func(v *plan.View) { v.Nodes[1].Excluded = true })
 	die := func(f *fixture) { f.silent = []netip.Addr{ip("10.0.0.2")} }
 	publish := func(r liveness.Metadata) func(*fixture) {
-		return func(f *fixture) { f.step(liveness.Member{Peer: member("b", "10.0.0.2/16").Peer, Metadata: r}) }
+		return func(f *fixture) { f.step(liveness.Member{Contact: member("b", "10.0.0.2/16").Contact, Metadata: r}) }
 	}
 	for name, tc := range map[string]struct {
 		steps []func(*fixture)
@@ -203,7 +203,7 @@ func TestReportedTakeovers(t *testing.T) {
 }
 
 func TestAStepNeedsNoInput(t *testing.T) {
-	m := New(Config{Self: liveness.Peer{Name: "a", Addr: netip.MustParseAddrPort("10.0.0.1:7946")}, Incarnation: 1})
+	m := New(Config{Self: liveness.Contact{Name: "a", Addr: netip.MustParseAddrPort("10.0.0.1:7946")}, Incarnation: 1})
 	if a := m.Step(time.Hour); m.Status().Started || len(a.Answer) > 0 {
 		t.Errorf("status %+v and answers %v, although the speaker knows nothing", m.Status(), a.Answer)
 	}
@@ -211,7 +211,7 @@ func TestAStepNeedsNoInput(t *testing.T) {
 
 func TestWithoutGossipAMoveHasNoDrainTime(t *testing.T) {
 	f := threeNodes()
-	f.Machine = New(Config{Self: liveness.Peer{Name: "a"}, Incarnation: 1})
+	f.Machine = New(Config{Self: liveness.Contact{Name: "a"}, Incarnation: 1})
 	f.now = time.Hour
 	f.step(liveness.Links{eth(0, "10.0.0.1/16")}, liveness.Searched{}, Cluster{View: f.view}, web("web", ofB))
 	if len(f.answers) > 0 {

@@ -59,7 +59,7 @@ func FuzzMessages(f *testing.F) {
 	f.Fuzz(func(t *testing.T, report, text string) {
 		m, _ := ParseMessage([]byte(text))
 		cluster := threeNodes(web("web", ofB))
-		cluster.step(liveness.Member{Peer: member("b", "10.0.0.2/16").Peer, Metadata: liveness.ParseMetadata([]byte(report))})
+		cluster.step(liveness.Member{Contact: member("b", "10.0.0.2/16").Contact, Metadata: liveness.ParseMetadata([]byte(report))})
 		cluster.step(m)
 		for steps := 0; cluster.next <= cluster.now; steps++ {
 			cluster.step()

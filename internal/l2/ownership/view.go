@@ -37,7 +37,7 @@ func (m *Machine) node(name lb.NodeName) *liveness.Node {
 		return m.nodes.Node(name)
 	}
 	if m.services.others[name] == nil {
-		m.services.others[name] = &liveness.Node{Peer: liveness.Peer{Name: name}, Health: liveness.Health{SpeakerUp: true, Forwards: true}}
+		m.services.others[name] = &liveness.Node{Contact: liveness.Contact{Name: name}, Health: liveness.Health{SpeakerUp: true, Forwards: true}}
 	}
 	return m.services.others[name]
 }

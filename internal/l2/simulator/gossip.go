@@ -114,7 +114,7 @@ func (w *world) notice(s *speaker, n *node) {
 	case w.talks(s, n):
 		m.listed = true
 		m.report = n.speaker.report
-		w.deliver(s, liveness.Member{Peer: w.peerOf(n), Metadata: reportFor(s, n.speaker)})
+		w.deliver(s, liveness.Member{Contact: w.contactOf(n), Metadata: reportFor(s, n.speaker)})
 		if !n.speaker.members[s.node.index].listed {
 			w.notice(n.speaker, s.node)
 		}

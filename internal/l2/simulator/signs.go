@@ -83,7 +83,7 @@ func (w *world) check(s *speaker) {
 	}
 }
 
-// checkPodNetwork judges as package podnetwork does: one silent peer counts only if it has answered before.
+// checkPodNetwork judges as package podnetwork does: one silent node counts only if it has answered before.
 func (w *world) checkPodNetwork(s *speaker, now time.Duration) {
 	n := s.node
 	reached := false

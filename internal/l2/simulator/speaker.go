@@ -79,8 +79,8 @@ func (s *speaker) answers() bool {
 	return s != nil && s.node.speaker == s && !s.hangs && !s.node.paused
 }
 
-func (w *world) peerOf(n *node) liveness.Peer {
-	return liveness.Peer{Name: n.name, Addr: netip.AddrPortFrom(w.addressOf(n, 0), 7946)}
+func (w *world) contactOf(n *node) liveness.Contact {
+	return liveness.Contact{Name: n.name, Addr: netip.AddrPortFrom(w.addressOf(n, 0), 7946)}
 }
 
 func (w *world) named(name lb.NodeName) *node { return w.nodes[name[0]-'A'] }
@@ -96,12 +96,12 @@ func (w *world) startSpeaker(n *node, delay time.Duration) {
 			w.startSpeaker(n, time.Second)
 			return
 		}
-		config := ownership.Config{Self: w.peerOf(n), Incarnation: 1 + w.random.Uint32()/2, Interval: interval, RestartTime: restartTime}
+		config := ownership.Config{Self: w.contactOf(n), Incarnation: 1 + w.random.Uint32()/2, Interval: interval, RestartTime: restartTime}
 		s := &speaker{node: n, machine: ownership.New(config), old: n.runsOld, began: w.now, wake: w.now, next: w.now}
 		s.gossip = gossip{members: make([]member, len(w.nodes)), report: ownership.FirstMetadata(config.Incarnation)}
 		pods := ownership.Pods{Restarted: n.hadSpeaker}
 		for _, other := range w.nodes {
-			pods.Peers = append(pods.Peers, w.peerOf(other))
+			pods.Nodes = append(pods.Nodes, w.contactOf(other))
 		}
 		n.speaker = s
 		n.hadSpeaker = true

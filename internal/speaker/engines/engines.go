@@ -87,7 +87,7 @@ func New(l log.Logger, s Settings, members *gossip.Members, r *reporter.Reporter
 
 	claimed := func(a netip.Addr, mac net.HardwareAddr) { e.Driver.Claimed(a, mac) }
 	e.layer2 = responder.New(l, responder.Config{Refresh: s.Refresh, Limit: s.FrameLimit, Gained: r.FrameSent, Claimed: claimed})
-	machine := ownership.Config{Self: liveness.Peer{Name: s.Node}, Interval: s.WatchInterval, Pings: s.Pings, RestartTime: s.RestartTime}
+	machine := ownership.Config{Self: liveness.Contact{Name: s.Node}, Interval: s.WatchInterval, Pings: s.Pings, RestartTime: s.RestartTime}
 	e.Echo = echo.New(l, s.Node)
 	e.Relay = relay.New(l)
 	e.Driver = driver.New(l, driver.Config{

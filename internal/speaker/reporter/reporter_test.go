@@ -29,7 +29,7 @@ func newTestReporter(events kube.Recorder) *Reporter {
 func TestNetworksOmittedFromGossipCauseOneEventOnTheNode(t *testing.T) {
 	var events speakertest.NodeEvents
 	r := newTestReporter(&events)
-	machine := ownership.Config{Self: liveness.Peer{Name: "node-a"}}
+	machine := ownership.Config{Self: liveness.Contact{Name: "node-a"}}
 	layer2 := driver.New(log.NewNopLogger(), driver.Config{Machine: machine, Announcer: responder.New(log.NewNopLogger(), responder.Config{}), Observe: r.AddLayer2})
 	layer2.Post(liveness.Searched{}, ownership.Cluster{})
 	var links []lb.Link

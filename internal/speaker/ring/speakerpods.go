@@ -109,7 +109,7 @@ func (s *speakerPods) describe(ctx context.Context, pods []corev1.Pod) (out owne
 		addresses := kube.Node(&n).Addresses
 		if !lacksPod(n) && len(addresses) > 0 {
 			a := addresses[max(0, slices.IndexFunc(addresses, func(a netip.Addr) bool { return a.Is4() == own.Is4() }))]
-			out.Peers = append(out.Peers, liveness.Peer{Name: lb.NodeName(n.Name), Addr: netip.AddrPortFrom(a, uint16(s.settings.BindPort))})
+			out.Nodes = append(out.Nodes, liveness.Contact{Name: lb.NodeName(n.Name), Addr: netip.AddrPortFrom(a, uint16(s.settings.BindPort))})
 		}
 	}
 	return out

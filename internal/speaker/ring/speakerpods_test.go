@@ -96,7 +96,7 @@ func TestANewSpeakerKnowsWhetherItHasAPredecessor(t *testing.T) {
 		pods := podsIn(c, labels.SelectorFromSet(installers[0]))
 		pods.settings.PodName, pods.settings.BindPort = "own", 7946
 		pods.uptime, pods.found = func() time.Duration { return tc.uptime }, func(p ownership.Pods) { got = p }
-		if _, err := pods.addresses(t.Context()); err != nil || got.Restarted != tc.want || fmt.Sprint(got.Peers) != "[{node-b 10.0.0.2:7946}]" {
+		if _, err := pods.addresses(t.Context()); err != nil || got.Restarted != tc.want || fmt.Sprint(got.Nodes) != "[{node-b 10.0.0.2:7946}]" {
 			t.Errorf("%s: %+v, %v; want node-b, and restarted: %t", name, got, err, tc.want)
 		}
 	}

@@ -54,7 +54,7 @@ func newTestSpeaker(t *testing.T, funcs interceptor.Funcs, objects ...client.Obj
 	s := &testSpeaker{api: c.API, bgp: &speakertest.BGP{}, events: speakertest.Events{}, registry: prometheus.NewRegistry()}
 	r := reporter.New(l, reporter.Settings{Namespace: namespace, Node: node}, c, s.events, s.registry, ring.HasSpeaker(nil))
 	layer2 := driver.New(l, driver.Config{
-		Machine: ownership.Config{Self: liveness.Peer{Name: node}}, Announcer: responder.New(l, responder.Config{}), Observe: r.AddLayer2,
+		Machine: ownership.Config{Self: liveness.Contact{Name: node}}, Announcer: responder.New(l, responder.Config{}), Observe: r.AddLayer2,
 	})
 	layer2.SetLinks([]lb.Link{})
 	layer2.Post(liveness.Searched{})

@@ -111,7 +111,7 @@ func (c *cluster) start(addresses []string, timing string) error {
 			return err
 		}
 		machine := ownership.Config{
-			Self: liveness.Peer{Name: lb.NodeName(address)}, Interval: 50 * time.Millisecond,
+			Self: liveness.Contact{Name: lb.NodeName(address)}, Interval: 50 * time.Millisecond,
 			Pings: liveness.Nobody, HangTime: patience,
 		}
 		s := &speaker{}
