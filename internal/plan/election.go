@@ -75,7 +75,7 @@ func (p *layer2Planner) candidates(s ServiceEndpoints, ads []l2Advertisement, a 
 		penalty = terminatingPenalty
 	}
 	for i, c := range best.nodes {
-		if !p.view.Older && !readyOn(c.node, endpoints) {
+		if !p.view.HasMetalLB && !readyOn(c.node, endpoints) {
 			best.nodes[i].score -= penalty
 		}
 	}

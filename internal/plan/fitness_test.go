@@ -113,7 +113,7 @@ func TestWhatAFaultDoesToTheFirstRankedNode(t *testing.T) {
 func TestTheElectionFollowsOlderSpeakers(t *testing.T) {
 	released := func(fault func(*fitness.Node), nodes ...lb.NodeName) func(*cluster) {
 		return func(c *cluster) {
-			c.view.Older = true
+			c.view.HasMetalLB = true
 			c.view.Fitness = fitness.Nodes{}
 			c.suffer(fault, nodes...)
 		}

@@ -8,7 +8,7 @@ import (
 // electionFitness returns what the election knows about the nodes, or nil if all nodes are fit.
 func (v *View) electionFitness() fitness.Nodes {
 	nodes := v.Fitness
-	if v.Older {
+	if v.HasMetalLB {
 		nodes = fitness.Nodes{}
 		for _, n := range v.Nodes {
 			nodes[n.Name] = v.Fitness[n.Name].AsMetalLB()
@@ -23,7 +23,7 @@ func (v *View) electionFitness() fitness.Nodes {
 // electionObstacle returns why a node is no candidate at all, or "". Speakers of MetalLB never elect a node without a network,
 // not even the last one.
 func (v *View) electionObstacle(n lb.Node) lb.Reason {
-	if v.Older && n.NetworkUnavailable && !v.Excludes(n) {
+	if v.HasMetalLB && n.NetworkUnavailable && !v.Excludes(n) {
 		return lb.NodeNetworkUnavailable
 	}
 	return v.Obstacle(n)

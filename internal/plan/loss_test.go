@@ -60,7 +60,7 @@ func TestANodeWhosePodsTerminateRanksLast(t *testing.T) {
 		"all pods terminate":            {func(c *cluster) { c.endpoints[1].Terminating = true }, "node-b"},
 		"the node has a ready pod, too": {func(c *cluster) { c.endpoints = append(c.endpoints, lb.Endpoint{Node: "node-b", Serving: true}) }, "node-b"},
 		"the policy is Cluster":         {func(c *cluster) { c.svc.LocalTraffic = false }, "node-b"},
-		"some speaker is old":           {func(c *cluster) { c.view.Older = true }, "node-b"},
+		"some speaker is old":           {func(c *cluster) { c.view.HasMetalLB = true }, "node-b"},
 	} {
 		c := newCluster()
 		c.svc.LocalTraffic, c.endpoints = true, []lb.Endpoint{{Node: "node-b", Serving: true, Terminating: true}, {Node: "node-a", Serving: true}}

@@ -36,7 +36,7 @@ func randomCluster(r *rand.Rand) randomized {
 	c.view.Links = pick(r, nil, []lb.Link{{Name: "eth0", ARP: true}}, []lb.Link{{Name: "eth0", ARP: true, NDP: true}, {Name: "eth1", NDP: true}})
 	c.view.Config = randomConfig(r, c.view.Nodes)
 	c.view.Reports = randomReports(r, c.view.Nodes)
-	c.view.Older = r.IntN(4) == 0
+	c.view.HasMetalLB = r.IntN(4) == 0
 	c.view.Fitness = fitness.Nodes{}
 	for _, n := range c.view.Nodes {
 		evidence := func() fitness.Evidence {

@@ -55,7 +55,7 @@ func (p *layer2Planner) reachWith(report Report, ads []l2Advertisement, node lb.
 
 // lostLinkToClients reports whether a node has lost the link that clients probably use for an address outside all known networks.
 func (p *layer2Planner) lostLinkToClients(report Report, ads []l2Advertisement, node lb.NodeName, a netip.Addr) bool {
-	if len(report.Lost) == 0 || p.view.Older {
+	if len(report.Lost) == 0 || p.view.HasMetalLB {
 		return false
 	}
 	return !p.inKnownNetwork(a) && lostPlainLink(ads, node, report, a) != ""
@@ -162,7 +162,7 @@ func (p *Planner) ElectsLike(earlier *Planner) bool {
 	if p.graded != nil || earlier.graded != nil { // grades are relative, so each node counts
 		return false
 	}
-	return len(p.metalLB)+len(earlier.metalLB) == 0 && p.view.Older == earlier.view.Older && len(p.prefixes) == len(earlier.prefixes)
+	return len(p.metalLB)+len(earlier.metalLB) == 0 && p.view.HasMetalLB == earlier.view.HasMetalLB && len(p.prefixes) == len(earlier.prefixes)
 }
 
 // UsesPlainLink reports whether this node may have to announce on a link that has no address.

@@ -62,7 +62,7 @@ func TestExplainUnannounced(t *testing.T) {
 			[]func(*cluster){noBGP, func(c *cluster) {
 				c.node("node-a").Excluded, c.node("node-b").NetworkUnavailable = true, true
 				c.view.Speakers = []lb.NodeName{"node-a", "node-b"}
-				c.view.Older = true
+				c.view.HasMetalLB = true
 			}},
 			true,
 			"nodeLabeledExcludeBalancers: node-a: excluded by the label node.kubernetes.io/exclude-from-external-load-balancers, " +

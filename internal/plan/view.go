@@ -21,9 +21,9 @@ type View struct {
 	lb.Roster
 	// Restarting lists the nodes that forward packets while their speakers are gone for a moment.
 	Restarting []lb.NodeName
-	// Older means that some speaker is from MetalLB, or publishes no signs. All speakers must elect the same owner, so the election then ignores
+	// HasMetalLB means that some speaker is from MetalLB, or publishes no signs. All speakers must elect the same owner, so the election then ignores
 	// Report.Lost, terminating endpoints, trafficDistribution and most signs.
-	Older bool
+	HasMetalLB bool
 	// Reports holds what each speaker reports about its node.
 	Reports map[lb.NodeName]Report
 	// Fitness holds what is known about how well each node delivers traffic.

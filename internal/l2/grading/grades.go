@@ -25,9 +25,9 @@ type Grades struct {
 	Nodes fitness.Nodes
 	// Gossips means that gossip is on, so the signs of the other nodes are known.
 	Gossips bool
-	// Older means that a node with a speaker of MetalLB forwards packets. All speakers then elect
+	// HasMetalLB means that a node with a speaker of MetalLB forwards packets. All speakers then elect
 	// as that one does.
-	Older bool
+	HasMetalLB bool
 	// WithoutAPI lists the other nodes whose speakers say that they have lost the API server, sorted.
 	WithoutAPI []lb.NodeName
 }
@@ -110,18 +110,18 @@ func (g *Grader) Update(now liveness.Time, v *liveness.View) Result {
 	before := g.grades
 	g.grades = Grades{Nodes: before.Nodes, Gossips: v.Gossips}
 	for _, n := range v.Peers {
-		g.grades.Older = g.grades.Older || n.Older && n.Forwards
+		g.grades.HasMetalLB = g.grades.HasMetalLB || n.IsMetalLB && n.Forwards
 		if n.Alive && !n.Failed && API(n).IsBad() {
 			g.grades.WithoutAPI = append(g.grades.WithoutAPI, n.Name)
 		}
 	}
 	g.observeAll(v)
 	switch {
-	case before.Older != g.grades.Older:
+	case before.HasMetalLB != g.grades.HasMetalLB:
 		g.out.Matters = true
 	case maps.Equal(g.spare, before.Nodes):
 		return g.out
-	case g.grades.Older: // the election then takes a node that has no signs for working
+	case g.grades.HasMetalLB: // the election then takes a node that has no signs for working
 		g.out.Matters = before.Nodes.HaveSuspect() || g.spare.HaveSuspect()
 	default:
 		g.out.Matters = before.Nodes.MayDiffer() || g.spare.MayDiffer()

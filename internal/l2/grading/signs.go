@@ -34,8 +34,8 @@ func (g *Grader) Checked() fitness.Signs { return g.own.checked }
 // Told returns the last result of OwnSigns.
 func (g *Grader) Told() fitness.Signs { return g.own.told }
 
-// Legacy returns the signs that the new speaker of a node has to inherit from its predecessor, or "".
-func Legacy(n *liveness.Node) string {
+// SignsToInherit returns the signs that the new speaker of a node has to inherit from its predecessor, or "".
+func SignsToInherit(n *liveness.Node) string {
 	signs := SignsOf(n.Signs)
 	if !n.FormerSigns || !(fitness.Node{Signs: signs}).IsSuspect() {
 		return ""

@@ -13,7 +13,7 @@ import (
 // The simulator checks how the speakers work together. The tests here cover what it does not vary:
 // kinds of links, speakers of MetalLB, and costs.
 
-// fixture runs the Tracker of node a. The nodes b and c have older speakers, which need no exchange.
+// fixture runs the Tracker of node a. The nodes b and c have MetalLB speakers, which need no exchange.
 type fixture struct {
 	*Tracker
 	need   Demand

@@ -20,13 +20,13 @@ type Health struct {
 	// ForwardsIn lists the networks in which the node forwards packets. It is nil if they are
 	// unknown.
 	ForwardsIn []lb.Network
-	// Older means that the running speaker publishes no signs, like that of MetalLB. It has no
+	// IsMetalLB means that the running speaker publishes no signs, like that of MetalLB. It has no
 	// incarnation, and sends no States.
-	Older bool
+	IsMetalLB bool
 }
 
 func (s Health) equal(o Health) bool {
-	sameSpeaker := s.SpeakerUp == o.SpeakerUp && s.Older == o.Older
+	sameSpeaker := s.SpeakerUp == o.SpeakerUp && s.IsMetalLB == o.IsMetalLB
 	sameKernel := s.Forwards == o.Forwards && slices.Equal(s.ForwardsIn, o.ForwardsIn)
 	sameNetworks := slices.Equal(s.Report.Networks, o.Report.Networks) && slices.Equal(s.Report.Lost, o.Report.Lost)
 	sameProblems := slices.Equal(s.Report.NotForwarding, o.Report.NotForwarding)
@@ -129,7 +129,7 @@ func (n *node) hasFailedPath() bool {
 func (n *node) hasFailed() bool { return n.dead || n.allPathsFailed() }
 
 func (t *Tracker) healthOf(n *node) Health {
-	s := Health{Older: t.alive(n) && n.isOlder()}
+	s := Health{IsMetalLB: t.alive(n) && n.isMetalLB()}
 	if n.hasFailed() || n.absentSince != 0 && !t.keepsClients(n) {
 		return s
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Speakers send these types as JSON. An older speaker is one that publishes no signs, like that of
-// MetalLB. It takes part in no exchange of States.
+// Speakers send these types as JSON. A speaker that publishes no signs counts as one of MetalLB. It
+// takes part in no exchange of States.
 
 // Metadata is what a speaker publishes in gossip. It lists the networks that a node serves, not
 // those that it lacks, so it is already correct when a user adds a pool.
@@ -137,7 +137,7 @@ func ParseMetadata(text []byte) (r Metadata) {
 	return r
 }
 
-// Validate rejects a State that is malformed or from an older speaker. The transport limits its size.
+// Validate rejects a State that is malformed or from MetalLB. The transport limits its size.
 func (s *State) Validate() error {
 	if max(len(s.Metadata.Networks), len(s.Recovering), len(s.Lost), len(s.Links), len(s.Ports), len(s.Broken)) > maxLinks {
 		return fmt.Errorf("state has more than %d links or networks", maxLinks)

@@ -63,7 +63,7 @@ func (t *Tracker) endResync() {
 		return
 	}
 	owesState := func(n *node) bool {
-		canSync := !n.hasFailed() && !n.isOlder()
+		canSync := !n.hasFailed() && !n.isMetalLB()
 		return canSync && (n.requestAt != 0 || n.lastStateAt < t.own.resumedAt)
 	}
 	waitEnds := t.own.resumedAt + stateWait

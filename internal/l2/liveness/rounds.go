@@ -246,10 +246,10 @@ func (replies *Replies) apply(t *Tracker) {
 
 func (t *Tracker) handleReply(p *path) {
 	l, n := p.link, p.node
-	revealsMAC := n != nil && (p.Link != 0 || n.isOlder())
+	revealsMAC := n != nil && (p.Link != 0 || n.isMetalLB())
 	if !p.everReplied && revealsMAC {
 		t.own.pathsStale = true
-		if n.isOlder() {
+		if n.isMetalLB() {
 			t.own.newNeighbor = true
 		}
 	}

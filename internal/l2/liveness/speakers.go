@@ -123,7 +123,7 @@ func (t *Tracker) alive(n *node) bool {
 // inGossip reports whether gossip lists the speaker of a node, or may only have failed to find it so far.
 func (t *Tracker) inGossip(n *node) bool { return n.member || t.now < n.graceUntil }
 
-func (n *node) isOlder() bool { return n.meta.Incarnation == 0 }
+func (n *node) isMetalLB() bool { return n.meta.Incarnation == 0 }
 
 // position returns the index that a node has or would have in t.others.
 func (t *Tracker) position(name lb.NodeName) int {
@@ -194,7 +194,7 @@ func (e Member) apply(t *Tracker) {
 	}
 }
 
-// setMetadata stores Metadata unless it is outdated. An older speaker has no incarnation, so each
+// setMetadata stores Metadata unless it is outdated. A MetalLB speaker has no incarnation, so each
 // of its updates may come from a new process.
 func (t *Tracker) setMetadata(n *node, r Metadata) {
 	t.changed = true
@@ -242,7 +242,7 @@ func (t *Tracker) confirmIncarnation(n *node) {
 // updateNetworksOf keeps the last networks of a node while its new speaker has not told any.
 func (t *Tracker) updateNetworksOf(n *node) {
 	before := n.networks
-	sameSpeaker := !n.isOlder() && n.detailsMeta.Incarnation == n.meta.Incarnation
+	sameSpeaker := !n.isMetalLB() && n.detailsMeta.Incarnation == n.meta.Incarnation
 	detailsAreCurrent := sameSpeaker && n.detailsMeta.Seq >= n.meta.Seq
 	knowsItsLinks := !n.details.Starting || n.details.Recovering != nil
 	if detailsAreCurrent && knowsItsLinks {
@@ -295,7 +295,7 @@ func (t *Tracker) limitGrace(n *node) {
 	case n.member || t.now >= n.graceUntil:
 	case t.gossipFails(n):
 		n.graceUntil = Never
-	case n.gossipPath.replies() && !n.isOlder() && n.graceUntil > t.now+rejoinTime:
+	case n.gossipPath.replies() && !n.isMetalLB() && n.graceUntil > t.now+rejoinTime:
 		n.graceUntil = t.now + holdDownTime // its State prolongs that
 		t.sync(n)
 	case n.gossipPath.replies():

@@ -51,7 +51,7 @@ func (t *Tracker) tryToStart() {
 // awaitedUntil returns a new speaker's deadline for the State or first reply of a node, or 0.
 func (t *Tracker) awaitedUntil(n *node) Time {
 	switch {
-	case t.alive(n) && !n.isOlder() && n.lastStateAt == 0:
+	case t.alive(n) && !n.isMetalLB() && n.lastStateAt == 0:
 		return t.start.searched + stateWait
 	case !t.alive(n) && !n.gossipPath.everReplied:
 		return max(n.podSeenAt, t.own.firstLinksAt) + pingWait

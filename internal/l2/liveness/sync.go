@@ -68,7 +68,7 @@ func (t *Tracker) sendStates() {
 // sendState sends a State to a speaker if a request or an acknowledgement is due.
 func (t *Tracker) sendState(n *node) {
 	staysAway := !t.alive(n) && t.now >= n.syncStart+holdDownTime
-	if n.isOlder() || n.leaving || staysAway {
+	if n.isMetalLB() || n.leaving || staysAway {
 		n.requestAt = 0
 	}
 	requests := n.requestAt != 0 && t.now >= n.requestAt

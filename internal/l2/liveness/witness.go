@@ -80,7 +80,7 @@ func (t *Tracker) updateSilences() {
 			all = append(all, n.report)
 			t.recheckAt(n.reportEnds)
 		}
-		if n.health.SpeakerUp && !n.isOlder() {
+		if n.health.SpeakerUp && !n.isMetalLB() {
 			closerWitnesses++
 		}
 	}

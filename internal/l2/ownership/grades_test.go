@@ -114,7 +114,7 @@ func TestRoutesDoNotCountWhileASpeakerRanksWithoutThem(t *testing.T) {
 	f.step(Signs(routed), older)
 	f.step(saying("b", noRoutes))
 	if _, answers := f.answers[ofB]; answers {
-		t.Error("this node answers, although the older speaker elects b")
+		t.Error("this node answers, although MetalLB's speaker elects b")
 	}
 	f.step(saying("c", routed))
 	if _, answers := f.answers[ofB]; !answers {
@@ -145,14 +145,14 @@ func TestMissingRoutesDoNotCountWhileASpeakerIgnoresThem(t *testing.T) {
 	f.expectBurst(t, "for a missing route", "")
 }
 
-func TestSignsDoNotCountWhileAnOlderSpeakerRuns(t *testing.T) {
+func TestSignsDoNotCountWhileAMetalLBSpeakerRuns(t *testing.T) {
 	f := healthy(podsOn(false, "a", "b", "c"))
 	released := saying("c", allWork)
 	released.Metadata.Signs = ""
 	released.Metadata.Incarnation = 0
 	f.step(released, saying("b", noTunnel))
 	if len(f.answers) > 0 {
-		t.Errorf("answers %v, although the older speaker elects b", f.answers)
+		t.Errorf("answers %v, although MetalLB's speaker elects b", f.answers)
 	}
 	upgraded := saying("c", allWork)
 	upgraded.Metadata.Incarnation++

@@ -18,7 +18,7 @@ import (
 // The simulator checks how the speakers work together. The tests here cover what it does not vary:
 // speakers of MetalLB, shared addresses, reports for users, and costs.
 
-// fixture runs the Machine of node a. The nodes b and c have older speakers, which need no exchange.
+// fixture runs the Machine of node a. The nodes b and c have MetalLB speakers, which need no exchange.
 type fixture struct {
 	*Machine
 	view   plan.View

@@ -92,7 +92,7 @@ func (message Message) apply(m *Machine) {
 
 // stateFor completes the State for another speaker. The first few speakers send a new one a snapshot.
 func (m *Machine) stateFor(to *liveness.Node, ofNode *liveness.State) *State {
-	s := &State{State: *ofNode, FormerSigns: grading.Legacy(to), Advice: m.advice.given[to.Name]}
+	s := &State{State: *ofNode, FormerSigns: grading.SignsToInherit(to), Advice: m.advice.given[to.Name]}
 	if !m.nodes.Started {
 		return s
 	}

@@ -145,7 +145,7 @@ func (m *Machine) failure(n *liveness.Node, addr netip.Addr, e election) lb.Reas
 		return n.DownReason
 	}
 	why := m.plannedFailure(n, addr, e)
-	if why == lb.NodeNetworkUnavailable && grading.LacksAPI(m.nodes.Self) && !m.grader.Grades().Older {
+	if why == lb.NodeNetworkUnavailable && grading.LacksAPI(m.nodes.Self) && !m.grader.Grades().HasMetalLB {
 		why = "" // the condition may have ended
 	}
 	if m.isAdvised() {

@@ -12,8 +12,8 @@ func (m *Machine) view() plan.View {
 	v.Node = m.nodes.Self.Name
 	v.Links = m.links
 	v.Fitness = grades.Nodes
-	v.Older = grades.Older
-	v.OneOwner = v.Older || !m.nodes.Gossips // only gossip shows what the other speakers can do
+	v.HasMetalLB = grades.HasMetalLB
+	v.OneOwner = v.HasMetalLB || !m.nodes.Gossips // only gossip shows what the other speakers can do
 	v.Advice = m.advice.followed
 	if !m.nodes.Gossips {
 		return v

@@ -41,7 +41,7 @@
 // Switches, packet loss, delays, memberlist, the API server, the rules of kube-proxy, the pod network, the checks of a speaker with the real
 // [fitness.Sensor], other machines, the sockets of package responder, and the clients: a Linux host that checks
 // its cache with unicast requests, and a router that never does. A connection exists only in the connection tracking of one node, so it breaks
-// when its client gets the MAC address of another node. An older speaker is a Machine that neither sends nor receives an incarnation, signs or a State.
+// when its client gets the MAC address of another node. An older speaker stands for one of MetalLB. It is a Machine that neither sends nor receives an incarnation, signs or a State.
 // It imitates MetalLB's election, but still pings. The lab tests the real speaker of the last release.
 //
 // While nothing has happened for a while, timers fire late, as on a busy machine. That saves most ping rounds.
