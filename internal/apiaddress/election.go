@@ -48,10 +48,10 @@ type State struct {
 	Permit Permit `json:"permit,omitempty"`
 }
 
-// Label encodes the state.
-func (s State) Label() ownership.Label {
+// Payload encodes the state.
+func (s State) Payload() ownership.Payload {
 	text, _ := json.Marshal(s) // this type cannot fail
-	return ownership.Label(text)
+	return ownership.Payload(text)
 }
 
 // Member is a node with its last state.
@@ -60,12 +60,12 @@ type Member struct {
 	State
 }
 
-// Members decodes the labels. A node without a valid label counts as leaving.
+// Members decodes the payloads. A node without a valid payload counts as leaving.
 func Members(all []ownership.Participant) []Member {
 	out := make([]Member, len(all))
 	for i, p := range all {
 		out[i].Participant = p
-		err := json.Unmarshal([]byte(p.Label), &out[i].State)
+		err := json.Unmarshal([]byte(p.Payload), &out[i].State)
 		if err != nil || out[i].Health > Ready {
 			out[i].State = State{}
 		}

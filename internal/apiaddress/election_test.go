@@ -12,7 +12,7 @@ import (
 func participants(states ...State) (all []ownership.Participant) {
 	for i, s := range states {
 		s.Permit = Free
-		all = append(all, ownership.Participant{Name: lb.NodeName(rune('a' + i)), Label: s.Label(), SpeakerUp: true})
+		all = append(all, ownership.Participant{Name: lb.NodeName(rune('a' + i)), Payload: s.Payload(), SpeakerUp: true})
 	}
 	return all
 }
@@ -103,11 +103,11 @@ func TestTerms(t *testing.T) {
 	}
 }
 
-func FuzzLabel(f *testing.F) {
-	f.Add(string(State{Health: Ready, Owns: true, Term: 3}.Label()))
+func FuzzPayload(f *testing.F) {
+	f.Add(string(State{Health: Ready, Owns: true, Term: 3}.Payload()))
 	f.Add(`{"health":200}`)
-	f.Fuzz(func(t *testing.T, label string) {
-		all := []ownership.Participant{{Name: "b", Label: ownership.Label(label), SpeakerUp: true}}
+	f.Fuzz(func(t *testing.T, payload string) {
+		all := []ownership.Participant{{Name: "b", Payload: ownership.Payload(payload), SpeakerUp: true}}
 		if h := Members(all)[0].Health; h > Ready || endpoints(append(participants(State{Health: Ready}), all...)) == "" {
 			t.Errorf("got the health %d, or no candidate", h)
 		}

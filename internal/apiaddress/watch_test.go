@@ -43,7 +43,7 @@ func (n *network) run(length time.Duration) {
 }
 
 func (n *network) step(m *machine, mac lb.MAC) {
-	self := Member{ownership.Participant{Name: "a", Label: m.Label(), SpeakerUp: true}, m.State}
+	self := Member{ownership.Participant{Name: "a", Payload: m.Payload(), SpeakerUp: true}, m.State}
 	all := []ownership.Participant{self.Participant}
 	for _, o := range m.company {
 		all = append(all, o.Participant)
@@ -77,7 +77,7 @@ func (n *network) step(m *machine, mac lb.MAC) {
 }
 
 func member(name lb.NodeName, s State, answers, unheard bool) Member {
-	return Member{ownership.Participant{Name: name, Label: s.Label(), SpeakerUp: answers, SpeakerSilent: unheard}, s}
+	return Member{ownership.Participant{Name: name, Payload: s.Payload(), SpeakerUp: answers, SpeakerSilent: unheard}, s}
 }
 
 func TestWhoTakesTheAddressFromAnOutsider(t *testing.T) {

@@ -14,8 +14,8 @@ type Announcement struct {
 	Role  Role
 	// Bursts counts the bursts of this node for the address. With the role Owner, each change starts another burst.
 	Bursts uint32
-	// Absent names the node whose MAC address is given out, unless that is this node. Usually, that node's speaker is gone for a moment.
-	Absent NodeName
+	// StandInFor names the node whose MAC address is given out, unless that is this node. Usually, that node's speaker is gone for a moment.
+	StandInFor NodeName
 }
 
 // Role defines how a node answers for an address.
@@ -44,7 +44,7 @@ func (a Announcement) Equal(o Announcement) bool {
 }
 
 func (a Announcement) sameRole(o Announcement) bool {
-	return a.Role == o.Role && a.Bursts == o.Bursts && a.Absent == o.Absent
+	return a.Role == o.Role && a.Bursts == o.Bursts && a.StandInFor == o.StandInFor
 }
 
 // sameLinks compares two lists of link names. Nil means all links, so it differs from an empty list.
@@ -61,8 +61,8 @@ func (a Announcement) String() string {
 	if a.Role != Owner {
 		links += " as " + a.Role.String()
 	}
-	if a.Absent != "" {
-		links += " for " + string(a.Absent)
+	if a.StandInFor != "" {
+		links += " for " + string(a.StandInFor)
 	}
 	return a.Address.String() + " on " + links
 }

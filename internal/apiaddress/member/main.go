@@ -4,7 +4,7 @@
 //	                                                                    └─► responder.Announcer   answers ARP and NDP
 //
 // "speaker api-server-address" runs it in its own pod. It uses the parts of layer 2, conflict detection included, with other inputs. It finds the
-// other members by broadcast, and not by listing pods. Its Nodes, Service and endpoints come from the labels of the members. And an nftables table
+// other members by broadcast, and not by listing pods. Its Nodes, Service and endpoints come from the payloads of the members. And an nftables table
 // delivers the packets, in place of kube-proxy.
 //
 // A static pod has no credentials, so a member writes no status. The controller reads the address from an annotation of the pod and the ports

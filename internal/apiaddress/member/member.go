@@ -194,7 +194,7 @@ func (m *member) found(f finding) {
 func (m *member) answering(all []lb.Announcement) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.rules.Deliver = len(all) > 0 && all[0].Absent == ""
+	m.rules.Deliver = len(all) > 0 && all[0].StandInFor == ""
 	_ = m.redirect.Set(m.rules)
 }
 
@@ -249,7 +249,7 @@ func (m *member) update(leaving bool) error {
 		level.Info(m.logger).Log("msg", "machines that answer for the address and are no members", "ip", m.address, "macs", strings.Join(status.Outsiders, ","))
 	}
 	if state != m.state {
-		m.driver.Post(state.Label())
+		m.driver.Post(state.Payload())
 	}
 	status.APIServer = f.health.String()
 	status.Why = f.why

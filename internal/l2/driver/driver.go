@@ -124,9 +124,9 @@ type Driver struct {
 	slowUntil ownership.Time
 	// onlyReplies is the memory for the events of a step at rest.
 	onlyReplies [1]ownership.Event
-	// unsent has an event for each ping of the last step for which the budget had no room. The next
+	// pingsNotSent has an event for each ping of the last step for which the budget had no room. The next
 	// step begins with them.
-	unsent []ownership.Event
+	pingsNotSent []ownership.Event
 	// links are the links of the kernel, from the last SetLinks.
 	links []lb.Link
 	// usable is what the Machine was last told: the links, without the protocols whose sockets
@@ -142,7 +142,7 @@ func New(l log.Logger, c Config) *Driver {
 	d := &Driver{Config: c, logger: l, zero: time.Now().Add(-time.Hour), frames: map[ownership.Event]bool{}, regraded: wake.New()}
 	d.failuresChanged = wake.New()
 	d.lookout = c.Announcer.NewLookout(d.seen, func(round uint64) { d.Post(ownership.Asked(round)) })
-	d.gossip = gossipHandler{Driver: d, busy: make(chan struct{}, maxBusy), searched: make(chan struct{})}
+	d.gossip = gossipHandler{Driver: d, busy: make(chan struct{}, maxBusy), searchEnded: make(chan struct{})}
 	d.table = neighborTable{Driver: d, requested: wake.New()}
 	d.table.request(nil)
 	if c.Members != nil {
@@ -251,8 +251,8 @@ func (d *Driver) Regraded() <-chan struct{} { return d.regraded }
 // Now returns the time of the Machine.
 func (d *Driver) Now() ownership.Time { return time.Since(d.zero) }
 
-// Searched is closed when the first search for the other speakers has ended.
-func (d *Driver) Searched() <-chan struct{} { return d.gossip.searched }
+// FirstSearchEnded is closed when the first search for the other speakers has ended.
+func (d *Driver) FirstSearchEnded() <-chan struct{} { return d.gossip.searchEnded }
 
 // Start runs until ctx ends and this speaker has left the ring. It withdraws nothing: the announcer answers until other nodes have taken over.
 func (d *Driver) Start(ctx context.Context) error {
@@ -345,8 +345,8 @@ func (d *Driver) step() *ownership.Actions {
 	if d.overdue(now) {
 		d.resumed.Store(int64(now))
 	}
-	events = append(d.unsent, events...)
-	d.unsent = nil
+	events = append(d.pingsNotSent, events...)
+	d.pingsNotSent = nil
 	if len(events) == 0 {
 		events = d.onlyReplies[:0]
 	}
@@ -445,7 +445,7 @@ func (d *Driver) ping(to liveness.Target) {
 		probe := func() { _ = d.pinger.Probe(to.Addr, to.Link, d.links[i].MAC, to.MAC[:]) }
 		sent := d.Announcer.Ping(to.Link, probe)
 		if !sent {
-			d.unsent = append(d.unsent, liveness.Unsent(to))
+			d.pingsNotSent = append(d.pingsNotSent, liveness.PingNotSent(to))
 		}
 	}
 	if err != nil && !d.pingErrorLogged {

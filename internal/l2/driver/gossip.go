@@ -22,8 +22,8 @@ type gossipHandler struct {
 	// busy has an element for each State or probe that is under way. If it is full, new ones are
 	// dropped.
 	busy chan struct{}
-	// searched is closed when the first search for the other speakers has ended.
-	searched chan struct{}
+	// searchEnded is closed when the first search for the other speakers has ended.
+	searchEnded chan struct{}
 }
 
 // run takes part in gossip until ctx ends.
@@ -31,7 +31,7 @@ func (g gossipHandler) run(ctx context.Context) error {
 	if g.Members != nil {
 		return g.Members.Start(ctx, g)
 	}
-	g.Searched()
+	g.FirstSearchEnded()
 	<-ctx.Done()
 	return nil
 }
@@ -65,9 +65,9 @@ func (g gossipHandler) Received(text []byte) {
 	g.offer(message, true)
 }
 
-func (g gossipHandler) Searched() {
-	g.Post(liveness.Searched{})
-	close(g.searched)
+func (g gossipHandler) FirstSearchEnded() {
+	g.Post(liveness.FirstSearchEnded{})
+	close(g.searchEnded)
 }
 
 func memberOf(p liveness.Contact) gossip.Member {

@@ -73,7 +73,7 @@ func (e *events) Found(m Member)                    { e.seen.Store(fmt.Sprintf("
 func (e *events) Lost(name string, _ time.Duration) { e.seen.Store("lost "+name, true) }
 func (e *events) Closed(name string)                { e.seen.Store("closed "+name, true) }
 func (e *events) Received(message []byte)           { e.seen.Store("received "+string(message), true) }
-func (e *events) Searched()                         { e.seen.Store("searched", true) }
+func (e *events) FirstSearchEnded()                 { e.seen.Store("searched", true) }
 
 // handlers holds the events of each member that the function run has started.
 var handlers sync.Map

@@ -37,8 +37,8 @@ type Handler interface {
 	Closed(name string)
 	// Received is called with a message. The slice is valid only during the call.
 	Received(message []byte)
-	// Searched is called once, when the first search for the other speakers has ended. The search ends even if some speakers do not answer.
-	Searched()
+	// FirstSearchEnded is called once, when the first search for the other speakers has ended. The search ends even if some speakers do not answer.
+	FirstSearchEnded()
 }
 
 // ring lists the members, and is the delegate of memberlist. Memberlist holds its own locks while it calls the delegate, so no method may block or

@@ -71,7 +71,7 @@ type ringState struct {
 
 // run searches until ctx ends.
 func (s *search) run(ctx context.Context) {
-	retry, searched := firstRetry, sync.OnceFunc(s.handler.Searched)
+	retry, searched := firstRetry, sync.OnceFunc(s.handler.FirstSearchEnded)
 	for unlisted := 0; ctx.Err() == nil; unlisted++ {
 		// Without a list of the speakers, this speaker cannot know whether it is alone.
 		if s.join(ctx) && (!s.lastSuccess.IsZero() || unlisted >= maxUnlisted) {

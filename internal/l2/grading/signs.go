@@ -15,9 +15,9 @@ const firstResultTime = 30 * time.Second
 type ownSigns struct {
 	// checked is what the checks of this node show, as of the last SetChecked.
 	checked fitness.Signs
-	// told is what this speaker says about its node, as of the last OwnSigns. It adds the inherited
+	// reported is what this speaker says about its node, as of the last OwnSigns. It adds the inherited
 	// signs to the checked ones.
-	told fitness.Signs
+	reported fitness.Signs
 	// inherited is what the previous speaker of this node said last, as far as that still counts.
 	inherited fitness.Signs
 	// inheritedAt is when another speaker last sent the predecessor's signs, or 0. The
@@ -31,8 +31,8 @@ func (g *Grader) SetChecked(s fitness.Signs) { g.own.checked = s }
 // Checked returns the last argument of SetChecked.
 func (g *Grader) Checked() fitness.Signs { return g.own.checked }
 
-// Told returns the last result of OwnSigns.
-func (g *Grader) Told() fitness.Signs { return g.own.told }
+// Reported returns the last result of OwnSigns.
+func (g *Grader) Reported() fitness.Signs { return g.own.reported }
 
 // SignsToInherit returns the signs that the new speaker of a node has to inherit from its predecessor, or "".
 func SignsToInherit(n *liveness.Node) string {
@@ -45,10 +45,10 @@ func SignsToInherit(n *liveness.Node) string {
 
 // Inherit takes the signs of the previous speaker of this node, so that a restart does not improve the node's grade.
 func (g *Grader) Inherit(now liveness.Time, former string) {
-	told := SignsOf(former)
+	signs := SignsOf(former)
 	for _, check := range heritable {
 		inherited := check(&g.own.inherited)
-		*inherited = worse(*inherited, *check(&told))
+		*inherited = worse(*inherited, *check(&signs))
 	}
 	g.own.inheritedAt = now
 }
@@ -60,7 +60,7 @@ var heritable = [...]func(*fitness.Signs) *fitness.Evidence{
 	func(s *fitness.Signs) *fitness.Evidence { return &s.PodNetwork.IPv6 },
 }
 
-// worse returns the evidence that counts more against a node. Speakers may remember different signs. If the last word counted, each of their
+// worse returns the evidence that counts more against a node. Speakers may remember different signs. If the last one counted, each of their
 // States would change this speaker's report, which asks for further States.
 func worse(a, b fitness.Evidence) fitness.Evidence {
 	if a == fitness.Failed || !b.IsBad() {
@@ -72,20 +72,20 @@ func worse(a, b fitness.Evidence) fitness.Evidence {
 // OwnSigns decides what this speaker says about its node. While it catches up, it goes on saying the same about the API server.
 func (g *Grader) OwnSigns(now liveness.Time, others []*liveness.Node, catchesUp bool) fitness.Signs {
 	own := &g.own
-	before := own.told
-	own.told = own.checked
+	before := own.reported
+	own.reported = own.checked
 	for _, check := range heritable {
 		inherited := check(&own.inherited)
 		if inherited.IsBad() && own.stillCounts(now, others, check) {
-			*check(&own.told) = *inherited
+			*check(&own.reported) = *inherited
 		} else {
 			*inherited = fitness.Unchecked
 		}
 	}
 	if catchesUp {
-		own.told.API = before.API
+		own.reported.API = before.API
 	}
-	return own.told
+	return own.reported
 }
 
 // stillCounts reports whether the inherited evidence of a check is the best that there is. If the check works nowhere, the cluster may have changed

@@ -119,14 +119,14 @@ func (s *reconciler) nextHop() lb.NodeName {
 			return e.node
 		}
 	}
-	return s.Forwarder
+	return s.ServingNode
 }
 
 // answerAsOwner answers as the owner, and returns the claim for that.
 func (s *reconciler) answerAsOwner() Claim {
 	self := s.table.self
 	nextHop := s.nextHop()
-	s.setActive(nextHop)
+	s.setNewClientsAt(nextHop)
 	s.raiseHold(s.now, nextHop, Certain)
 	s.result.Failed = s.failedHolder(nextHop)
 	needsBurst := s.result.Failed != "" || s.isDrained(nextHop)
@@ -144,7 +144,7 @@ func (s *reconciler) answerAsOwner() Claim {
 		s.burst.nextHop = ""
 	}
 	if nextHop != self {
-		s.answer.Absent = nextHop
+		s.answer.StandInFor = nextHop
 		sendsGratuitous = s.burst.nextHop != "" && s.now < s.burst.began+BurstTime
 		s.requeueAt(s.burst.began + BurstTime)
 	}
@@ -154,7 +154,7 @@ func (s *reconciler) answerAsOwner() Claim {
 	}
 	claim := Claim{Hold: s.entryOf(self).hold, NextHop: nextHop}
 	for _, e := range s.entries {
-		holdPending := e.unapplied && e.claim.Hold != None // if unlisted, it would give up its hold
+		holdPending := e.claimPending && e.claim.Hold != None // if unlisted, it would give up its hold
 		if e.hold != None || holdPending {
 			claim.Holders = append(claim.Holders, e.node)
 		}
@@ -176,7 +176,7 @@ func (s *reconciler) failedHolder(nextHop lb.NodeName) (failed lb.NodeName) {
 
 // isDrained reports whether the drain time is over. No drain ends while this node stands in.
 func (s *reconciler) isDrained(nextHop lb.NodeName) bool {
-	if s.holderCount() < 2 || nextHop != s.Forwarder || s.ProxyPending {
+	if s.holderCount() < 2 || nextHop != s.ServingNode || s.ProxyPending {
 		return false
 	}
 	s.requeueAt(s.drainStart + s.DrainTime)
@@ -217,7 +217,7 @@ func (s *reconciler) answerAsBackup(owner lb.NodeName) Claim {
 	case owner == "" || owner == self:
 		s.answer = lb.Announcement{}
 	case s.overlaps():
-		s.answer = lb.Announcement{Address: s.addr, Role: lb.QuietOwner, Links: s.answer.Links, Absent: s.answer.Absent}
+		s.answer = lb.Announcement{Address: s.addr, Role: lb.QuietOwner, Links: s.answer.Links, StandInFor: s.answer.StandInFor}
 		s.requeueAt(s.overlapEnds)
 	case own.hold != None && !claim.CannotServe:
 		s.answer = lb.Announcement{Address: s.addr, Role: lb.PreviousOwner}
@@ -229,37 +229,37 @@ func (s *reconciler) answerAsBackup(owner lb.NodeName) Claim {
 
 // presumeHolder makes a newly elected node a holder (rule 1): it may fail before it sends a claim.
 func (s *reconciler) presumeHolder(owner lb.NodeName) {
-	active := s.Forwarder
+	newClientsAt := s.ServingNode
 	if owner != s.Owner {
-		active = owner
+		newClientsAt = owner
 	} else if owner == s.table.self {
-		active = ""
+		newClientsAt = ""
 	}
-	isNew := active != s.active
-	s.setActive(active)
-	if isNew && active != "" && s.absentHolder() == "" {
-		s.raiseHold(s.now, active, Certain)
-		e := s.find(active)
+	isNew := newClientsAt != s.newClientsAt
+	s.setNewClientsAt(newClientsAt)
+	if isNew && newClientsAt != "" && s.absentHolder() == "" {
+		s.raiseHold(s.now, newClientsAt, Certain)
+		e := s.find(newClientsAt)
 		e.presumed = e.claim.NextHop == ""
 	}
 }
 
 // expireDrain ends a drain on time if the owner sends no claims, like a speaker of MetalLB.
 func (s *reconciler) expireDrain(owner lb.NodeName) {
-	othersHold := slices.ContainsFunc(s.entries, func(e entry) bool { return e.hold != None && e.node != s.active })
-	if s.active == "" || s.entryOf(owner).claim.NextHop != "" || !othersHold {
+	othersHold := slices.ContainsFunc(s.entries, func(e entry) bool { return e.hold != None && e.node != s.newClientsAt })
+	if s.newClientsAt == "" || s.entryOf(owner).claim.NextHop != "" || !othersHold {
 		return
 	}
 	s.requeueAt(s.drainStart + s.DrainTime)
 	if s.now >= s.drainStart+s.DrainTime {
-		s.raiseHold(s.now, s.active, Certain)
-		s.endOtherHolds(s.active)
+		s.raiseHold(s.now, s.newClientsAt, Certain)
+		s.endOtherHolds(s.newClientsAt)
 	}
 }
 
 // overlaps reports whether this node has just stopped being the owner, and goes on answering as before.
 func (s *reconciler) overlaps() bool {
 	answeredAll := s.answer.Address.IsValid() && s.answer.Role != lb.PreviousOwner
-	nextHop := s.entryOf(cmp.Or(s.answer.Absent, s.table.self))
+	nextHop := s.entryOf(cmp.Or(s.answer.StandInFor, s.table.self))
 	return answeredAll && s.now < s.overlapEnds && nextHop.hold != None && !s.cannotServe(nextHop)
 }

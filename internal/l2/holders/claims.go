@@ -88,7 +88,7 @@ func (s *ClaimSet) Validate() error {
 		valid = valid && !slices.ContainsFunc(s.Snapshot.Groups, func(h HoldGroup) bool { return h.Hold > FormerMAC })
 	}
 	if !valid {
-		return errors.New("statement has an unknown kind of hold")
+		return errors.New("claim set has an unknown kind of hold")
 	}
 	return nil
 }

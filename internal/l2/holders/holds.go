@@ -18,9 +18,9 @@ type address struct {
 	entries []entry
 	// owner is the owner as of the last reconciliation, or "" if there was none.
 	owner lb.NodeName
-	// active is the node that gets new clients, as far as this speaker knows. It differs from the
+	// newClientsAt is the node that gets new clients, as far as this speaker knows. It differs from the
 	// owner while that gives out another node's MAC address. A change restarts the drain time.
-	active lb.NodeName
+	newClientsAt lb.NodeName
 	// drainStart is when a node last began or stopped getting new clients.
 	drainStart Time
 	// claimSeq is the Seq of the first ClaimSet with this speaker's current claim.
@@ -66,9 +66,9 @@ type entry struct {
 	hold Hold
 	// claim is the last claim of the node's speaker. It is zero for this node.
 	claim Claim
-	// unapplied means that the claim has not raised the hold yet. That waits until the node is
+	// claimPending means that the claim has not raised the hold yet. That waits until the node is
 	// reachable.
-	unapplied bool
+	claimPending bool
 	// wasUnreachable means that the last reconciliation found the node unreachable. When it
 	// returns, its claim raises the hold again.
 	wasUnreachable bool
@@ -127,7 +127,7 @@ func (a *address) raiseHold(now Time, node lb.NodeName, hold Hold) {
 func (a *address) endOtherHolds(node lb.NodeName) {
 	for i := range a.entries {
 		e := &a.entries[i]
-		e.unapplied = false
+		e.claimPending = false
 		if e.node == node {
 			e.hold = min(e.hold, Certain)
 		} else {
@@ -147,7 +147,7 @@ func (a *address) setClaim(now Time, from lb.NodeName, claim Claim) (isNew bool)
 	}
 	e := a.find(from)
 	e.claim = claim
-	e.unapplied = true
+	e.claimPending = true
 	endsOldHold := before.claim.Hold != None && !e.presumed
 	if claim.Hold == None && (endsOldHold || claim.NextHop != "") {
 		e.hold = None
@@ -169,13 +169,13 @@ func (a *address) setClaim(now Time, from lb.NodeName, claim Claim) (isNew bool)
 func (a *address) isStable() bool {
 	mustEnd := func(e entry) bool { return e.hold != None && (e.node != a.owner || e.hold != Certain) }
 	nothingPending := a.due == Never && a.yieldTo == "" && !a.burst.unfinished
-	return nothingPending && a.active == a.owner && !slices.ContainsFunc(a.entries, mustEnd)
+	return nothingPending && a.newClientsAt == a.owner && !slices.ContainsFunc(a.entries, mustEnd)
 }
 
 // isOwnedAlone reports whether this node announces its own MAC address with gratuitous frames,
 // and no other node holds or claims the address.
 func (a *address) isOwnedAlone() bool {
-	announces := a.answer.Address.IsValid() && a.answer.Role == lb.Owner && a.answer.Absent == ""
+	announces := a.answer.Address.IsValid() && a.answer.Role == lb.Owner && a.answer.StandInFor == ""
 	return announces && len(a.entries) == 1
 }
 
@@ -201,7 +201,7 @@ func (s *reconciler) reconcile() (claim Claim) {
 	}
 	s.exists = true
 	owner := s.chooseOwner()
-	isOwner := owner == s.table.self && s.Announces && s.Forwarder != ""
+	isOwner := owner == s.table.self && s.Announces && s.ServingNode != ""
 	s.applyClaims()
 	s.markFormerMACs()
 	s.applyHolderLists(isOwner)
@@ -221,7 +221,7 @@ func (s *reconciler) reconcile() (claim Claim) {
 func (s *reconciler) release() {
 	entries := slices.DeleteFunc(s.entries, func(e entry) bool { return e.claim.isZero() })
 	for i := range entries {
-		entries[i] = entry{node: entries[i].node, claim: entries[i].claim, unapplied: true}
+		entries[i] = entry{node: entries[i].node, claim: entries[i].claim, claimPending: true}
 	}
 	*s.address = address{addr: s.addr, entries: entries, due: Never, tracked: s.tracked}
 }
@@ -240,9 +240,9 @@ func (s *reconciler) applyClaims() {
 		n := s.node(e.node)
 		failedOwner := e.claim.NextHop == e.node && e.claim.Hold == Certain && !n.Serves // see addNextHops
 		mustWait := !n.Reachable && !e.claim.CannotServe
-		s.find(e.node).unapplied = e.unapplied && mustWait
+		s.find(e.node).claimPending = e.claimPending && mustWait
 		s.find(e.node).wasUnreachable = !n.Reachable
-		isDue := n.Reachable && (e.unapplied || e.wasUnreachable)
+		isDue := n.Reachable && (e.claimPending || e.wasUnreachable)
 		if isDue && !failedOwner {
 			s.raiseHold(s.now, e.node, e.claim.Hold)
 		}
@@ -346,9 +346,9 @@ func (s *reconciler) predecessor() lb.NodeName {
 	return last
 }
 
-func (s *reconciler) setActive(node lb.NodeName) {
-	if node != s.active {
-		s.active = node
+func (s *reconciler) setNewClientsAt(node lb.NodeName) {
+	if node != s.newClientsAt {
+		s.newClientsAt = node
 		s.drainStart = s.now
 	}
 }

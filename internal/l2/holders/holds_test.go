@@ -15,7 +15,7 @@ func TestANewSpeakerTakesOverFromTheLastOwner(t *testing.T) {
 	table.Receive(time.Hour, "c", says(Claim{Hold: Certain, NextHop: "c"}))
 	table.Receive(time.Hour, "b", says(Claim{Hold: Certain}))
 	table.Start(time.Hour)
-	s := &Situation{Exists: true, Owner: "a", Forwarder: "a", Announces: true, DrainTime: drain}
+	s := &Situation{Exists: true, Owner: "a", ServingNode: "a", Announces: true, DrainTime: drain}
 	for _, name := range names {
 		s.Nodes = append(s.Nodes, Node{Name: name, SpeakerUp: true, Reachable: true, Serves: true})
 	}

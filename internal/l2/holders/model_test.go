@@ -156,7 +156,7 @@ func (w *world) elect(i int) lb.NodeName {
 func (w *world) situation(i int) *Situation {
 	n := &w.nodes[i]
 	owner := w.elect(i)
-	s := &Situation{Exists: true, Owner: owner, Forwarder: owner, Announces: owner == names[i], DrainTime: drain}
+	s := &Situation{Exists: true, Owner: owner, ServingNode: owner, Announces: owner == names[i], DrainTime: drain}
 	s.LinkSuspect = n.health == cutOff || n.resyncing
 	s.Isolated = n.health == cutOff
 	s.Resyncing = n.resyncing
@@ -201,8 +201,8 @@ func (w *world) given(i int) int {
 	switch an := w.answer(i); {
 	case !an.Address.IsValid() || an.Role == lb.PreviousOwner:
 		return -1
-	case an.Absent != "":
-		return indexOf(an.Absent)
+	case an.StandInFor != "":
+		return indexOf(an.StandInFor)
 	}
 	return i
 }
@@ -231,7 +231,7 @@ func (w *world) send(from, to int) {
 	if from == to || !w.nodes[from].talks() || !w.nodes[to].talks() {
 		return
 	}
-	s := w.statement(from, to)
+	s := w.claimSet(from, to)
 	waiting := w.underWay[from][to]
 	if last := len(waiting) - 1; last >= 0 && waiting[last].Seq == s.Seq && waiting[last].Ack == s.Ack {
 		return
@@ -261,7 +261,7 @@ func (w *world) isNews(s *ClaimSet, from, to int) bool {
 	return heard == nil || heard.seq != s.Seq || confirmsHold && heard.ack != s.Ack
 }
 
-func (w *world) statement(from, to int) *ClaimSet {
+func (w *world) claimSet(from, to int) *ClaimSet {
 	s := w.nodes[from].table.ClaimsFor(names[to])
 	if w.nodes[to].health == restarting || w.nodes[to].health == dead {
 		s.Snapshot = w.nodes[from].table.Snapshot()
@@ -322,7 +322,7 @@ func (w *world) notice(i, j int) {
 	}
 	if returns {
 		w.underWay[j][i] = nil
-		w.hear(j, i, w.statement(j, i))
+		w.hear(j, i, w.claimSet(j, i))
 	}
 	w.settle(i)
 	if returns {
@@ -368,7 +368,7 @@ func (w *world) startSpeaker(i int) {
 			w.edit(j).Forget(names[i])
 			w.nodes[j].sees[i].health = restarting
 			w.settle(j)
-			n.table.Receive(n.now, names[j], w.statement(j, i))
+			n.table.Receive(n.now, names[j], w.claimSet(j, i))
 		}
 	}
 	n.health = working

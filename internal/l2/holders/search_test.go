@@ -245,9 +245,9 @@ func (k *key) table(t *Table, now Time) {
 	for _, name := range names {
 		e := a.entryOf(name)
 		k.claim(e.claim)
-		k.flags(e.unapplied && e.claim.Hold != None, e.wasUnreachable && e.claim.Hold != None)
+		k.flags(e.claimPending && e.claim.Hold != None, e.wasUnreachable && e.claim.Hold != None)
 	}
-	k.claim(t.ownClaims[theAddress], string(a.owner), string(a.active), string(a.yieldTo), string(a.answer.Absent))
+	k.claim(t.ownClaims[theAddress], string(a.owner), string(a.newClientsAt), string(a.yieldTo), string(a.answer.StandInFor))
 	k.flags(a.answer.Address.IsValid(), now < a.overlapEnds, t.sendAt != Never, a.due != Never, now >= a.drainStart+drain, a.burst.unfinished)
 	if a.burst.unfinished || now == a.burst.began {
 		*k = append(*k, a.burst.nextHop...)

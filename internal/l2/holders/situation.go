@@ -20,9 +20,9 @@ type Situation struct {
 	Exists bool
 	// Owner is the elected node, or "".
 	Owner lb.NodeName
-	// Forwarder is the node that should get the clients. It is the owner, unless that has no pod
+	// ServingNode is the node that should get the clients. It is the owner, unless that has no pod
 	// for them, and "" if no node can serve them.
-	Forwarder lb.NodeName
+	ServingNode lb.NodeName
 	// Announces means that this node is the owner, and has a link to answer on.
 	Announces bool
 	// Links names the links on which this node may answer as the owner. It is nil for all links.
@@ -39,7 +39,7 @@ type Situation struct {
 	// Isolated means that this node hears no other speaker, and that the fault may be here.
 	Isolated bool
 
-	// Nodes has this node, the owner, the forwarder, and the nodes of [Table.Nodes].
+	// Nodes has this node, the owner, the serving node, and the nodes of [Table.Nodes].
 	Nodes []Node
 }
 

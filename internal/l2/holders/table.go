@@ -193,7 +193,7 @@ func (t *Table) Reconcile(now Time, addr netip.Addr, s *Situation) Result {
 // startsBurst reports whether package responder starts a burst for an [lb.Owner] announcement.
 func startsBurst(before, now lb.Announcement) bool {
 	wasOwner := before.Address.IsValid() && before.Role == lb.Owner
-	return !wasOwner || before.Absent != now.Absent || before.Bursts != now.Bursts
+	return !wasOwner || before.StandInFor != now.StandInFor || before.Bursts != now.Bursts
 }
 
 func (t *Table) setOwnClaim(a *address, claim Claim) (changed bool) {

@@ -13,7 +13,7 @@ type Actions struct {
 	MACs []lb.Neighbor
 	// Refresh asks for gratuitous frames for all owned addresses: clients may have missed a burst.
 	Refresh bool
-	// Pings need the event [Unsent] if they cannot be sent.
+	// Pings need the event [PingNotSent] if they cannot be sent.
 	Pings []Target
 	// SpeakerProbes are the speakers to ping over gossip.
 	SpeakerProbes []Contact

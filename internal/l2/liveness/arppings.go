@@ -10,15 +10,15 @@ import (
 // are throttled until one is missed. That delays only the detection of a failed port: the gossip
 // link still shows a failed node at once.
 
-// Unsent is a ping of the last step that was not sent. It must come in the next step.
-type Unsent Target
+// PingNotSent is a ping of the last step that was not sent. It must come in the next step.
+type PingNotSent Target
 
-func (e Unsent) apply(t *Tracker) {
+func (e PingNotSent) apply(t *Tracker) {
 	t.eachLink(func(l *link) {
 		for _, p := range l.paths {
 			if p.outstanding && p.Target == Target(e) {
 				p.outstanding = false
-				l.unsent = true
+				l.pingNotSent = true
 			}
 		}
 	})

@@ -80,7 +80,7 @@ func TestAPingThatWasNotSentIsNotMissed(t *testing.T) {
 	lost := false
 	f.pingsByARP(time.Minute, func(to Target) Event {
 		if lost {
-			return Unsent(to)
+			return PingNotSent(to)
 		}
 		lost = true
 		return lose(to)

@@ -37,8 +37,8 @@ type Contact struct {
 // Pods are the nodes with a speaker pod at the start of this speaker, whether its speaker runs or not.
 type Pods []Contact
 
-// Searched means that the first search for the other speakers has ended.
-type Searched struct{}
+// FirstSearchEnded means that the first search for the other speakers has ended.
+type FirstSearchEnded struct{}
 
 // Member is a speaker that gossip has found, or whose metadata has changed.
 type Member struct {

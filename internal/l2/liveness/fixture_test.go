@@ -56,7 +56,7 @@ func newFixture(c Config, events ...Event) *fixture {
 	c.RestartTime = 30 * time.Second
 	f := &fixture{Tracker: New(c), need: Demand{Pings: true}, pinged: map[Target]int{}}
 	f.now = time.Hour
-	f.step(append(events, pool, Searched{})...)
+	f.step(append(events, pool, FirstSearchEnded{})...)
 	f.pass(time.Second)
 	return f
 }

@@ -94,8 +94,8 @@ type ownLinks struct {
 	// signs is the text of this node's signs from the last UpdateSelf. It is not published while
 	// the gossip link is down.
 	signs string
-	// label is the value for Metadata.Label, from the last UpdateSelf.
-	label string
+	// payload is the value for Metadata.Payload, from the last UpdateSelf.
+	payload string
 	// notForwarding is the last event NotForwarding.
 	notForwarding []string
 	// omitted lists the networks that did not fit into gossip metadata at the last update.
@@ -138,9 +138,9 @@ type link struct {
 	hosts []*path
 	// sampleIndex is the index of the last path that was pinged because it was its turn.
 	sampleIndex int
-	// unsent means that a ping of this round could not be sent. The lack of replies then does not
+	// pingNotSent means that a ping of this round could not be sent. The lack of replies then does not
 	// prolong a silence. The end of the round resets it.
-	unsent bool
+	pingNotSent bool
 	// throttledPings counts the throttled ARP pings. Every second one prefers watched or silent
 	// paths.
 	throttledPings int

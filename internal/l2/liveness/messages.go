@@ -25,9 +25,9 @@ type Metadata struct {
 	// Networks lists the networks in which the node is a candidate. It is nil if the speaker is
 	// unusable, or its networks are unknown.
 	Networks []lb.Network `json:"networks,omitempty"`
-	// Label is a short text that a program without a cluster publishes for its own use. It is
+	// Payload is a short text that a program without a cluster publishes for its own use. It is
 	// opaque here, and empty for speakers.
-	Label string `json:"label,omitempty"`
+	Payload string `json:"label,omitempty"`
 	// Incarnation identifies the speaker process, and has no order. It is 0 for a speaker of
 	// MetalLB.
 	Incarnation uint32 `json:"run,omitempty"`
@@ -143,7 +143,7 @@ func (s *State) Validate() error {
 		return fmt.Errorf("state has more than %d links or networks", maxLinks)
 	}
 	if s.Metadata.Incarnation == 0 || s.Metadata.Signs == "" || s.Tolerance < 0 || s.Tolerance > MaxTolerance {
-		return errors.New("state has no run, no signs, or an invalid tolerance")
+		return errors.New("state has no incarnation, no signs, or an invalid tolerance")
 	}
 	return nil
 }

@@ -94,9 +94,9 @@ type pingState struct {
 	// refutedAt is when the path was last refuted. It does not fail within dampedTolerance of that,
 	// unless a new suspicion comes.
 	refutedAt Time
-	// covered means that no suspicion was raised for this path, because the gossip path to its node
+	// suspicionSkipped means that no suspicion was raised for this path, because the gossip path to its node
 	// was refuted. When that ends, one more lost ping must not fail this path: its node may work.
-	covered bool
+	suspicionSkipped bool
 	// reliability decides whether a failure of the path may be reported to the controller.
 	reliability
 
@@ -355,8 +355,8 @@ func (t *Tracker) countMisses(l *link) {
 			t.handleMiss(p)
 		}
 	}
-	staysSilent := l.silentRounds > 0 && !l.unsent
-	l.unsent = false
+	staysSilent := l.silentRounds > 0 && !l.pingNotSent
+	l.pingNotSent = false
 	if !l.replied && (expected || staysSilent) {
 		t.countSilentRound(l)
 	}
@@ -398,10 +398,10 @@ func (t *Tracker) handleMiss(p *path) {
 		return
 	}
 	gossipDecides := p.refuted || n.gossipPath.refuted || t.config.Interval == 0
-	if p.covered && !gossipDecides { // the other speakers need their time to refute this path, too
+	if p.suspicionSkipped && !gossipDecides { // the other speakers need their time to refute this path, too
 		p.missed = min(p.missed, silentThreshold)
 	}
-	p.covered = n.gossipPath.refuted && !p.refuted && !p.failed
+	p.suspicionSkipped = n.gossipPath.refuted && !p.refuted && !p.failed
 	// After a pause, the node's speaker may run again before gossip lists it.
 	justRefuted := p.refuted && t.now < p.refutedAt+dampedTolerance
 	switch {

@@ -80,7 +80,7 @@ func (t *Tracker) describeSelf() (r Metadata, d Details, omitted []lb.Network) {
 	}
 	r.Unusable = len(r.Networks) == 0
 	r.Signs = t.own.signs
-	r.Label = t.own.label
+	r.Payload = t.own.payload
 	if t.gossipDown() { // new signs could give away addresses without the others learning of it
 		r.Signs = t.me.meta.Signs
 	}
@@ -131,7 +131,7 @@ func (t *Tracker) fitNetworks(networks []lb.Network) (fit, omitted []lb.Network)
 	}
 	networks = slices.Clone(networks)
 	slices.SortStableFunc(networks, func(a, b lb.Network) int { return cmp.Compare(rank(a), rank(b)) })
-	largest := Metadata{Signs: t.me.meta.Signs, Networks: networks, Label: t.own.label, Incarnation: math.MaxUint32, Seq: math.MaxUint32}
+	largest := Metadata{Signs: t.me.meta.Signs, Networks: networks, Payload: t.own.payload, Incarnation: math.MaxUint32, Seq: math.MaxUint32}
 	if !largest.equal(t.own.sizedMeta) {
 		t.own.sizedMeta = largest
 		t.own.sizedMeta.Networks = slices.Clone(networks)
@@ -153,7 +153,7 @@ func (r Metadata) capacity() int {
 
 // equal ignores Seq.
 func (r Metadata) equal(o Metadata) bool {
-	sameHealth := r.Unusable == o.Unusable && r.Signs == o.Signs && r.Label == o.Label
+	sameHealth := r.Unusable == o.Unusable && r.Signs == o.Signs && r.Payload == o.Payload
 	return sameHealth && r.Incarnation == o.Incarnation && slices.Equal(r.Networks, o.Networks)
 }
 

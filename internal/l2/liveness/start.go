@@ -10,8 +10,8 @@ const (
 )
 
 type start struct {
-	// searched is the time at which the first search for the other speakers ended, or 0.
-	searched Time
+	// searchEndedAt is the time at which the first search for the other speakers ended, or 0.
+	searchEndedAt Time
 	// done means that the speaker takes part in elections.
 	done bool
 }
@@ -27,14 +27,14 @@ func (e Pods) apply(t *Tracker) {
 	}
 }
 
-func (Searched) apply(t *Tracker) {
-	t.start.searched = t.now
+func (FirstSearchEnded) apply(t *Tracker) {
+	t.start.searchEndedAt = t.now
 	t.changed = true
 }
 
 // tryToStart ends the start once the inputs are there, and no other node is awaited.
 func (t *Tracker) tryToStart() {
-	hasInputs := t.cluster != nil && t.own.firstLinksAt != 0 && t.start.searched != 0
+	hasInputs := t.cluster != nil && t.own.firstLinksAt != 0 && t.start.searchEndedAt != 0
 	if t.start.done || !hasInputs {
 		return
 	}
@@ -52,7 +52,7 @@ func (t *Tracker) tryToStart() {
 func (t *Tracker) awaitedUntil(n *node) Time {
 	switch {
 	case t.alive(n) && !n.isMetalLB() && n.lastStateAt == 0:
-		return t.start.searched + stateWait
+		return t.start.searchEndedAt + stateWait
 	case !t.alive(n) && !n.gossipPath.everReplied:
 		return max(n.podSeenAt, t.own.firstLinksAt) + pingWait
 	}

@@ -136,9 +136,9 @@ func (t *Tracker) UpdateOthers() {
 }
 
 // UpdateSelf updates what this node publishes, and returns the changes of the View.
-func (t *Tracker) UpdateSelf(signs, label string) Changes {
+func (t *Tracker) UpdateSelf(signs, payload string) Changes {
 	t.own.signs = signs
-	t.own.label = label
+	t.own.payload = payload
 	t.updateSelf()
 	t.updateSilences()
 	t.eachLink(func(l *link) { l.chooseWatched(t.now) })

@@ -62,8 +62,8 @@ type Node struct {
 	BackAt Time
 	// Signs holds the results of the node's health checks, in the text that its speaker publishes.
 	Signs string
-	// Label is Metadata.Label of its speaker.
-	Label string
+	// Payload is Metadata.Payload of its speaker.
+	Payload string
 	// FormerSigns means that a new speaker starts, and that Signs is still that of its predecessor.
 	FormerSigns bool
 }
@@ -134,7 +134,7 @@ func (t *Tracker) describeOthers() {
 			FailedSince:     n.failedSince,
 			BackAt:          n.backAt,
 			Signs:           n.signs,
-			Label:           n.meta.Label,
+			Payload:         n.meta.Payload,
 			FormerSigns:     n.formerSigns,
 		}
 		t.view.Peers = append(t.view.Peers, &n.view)
@@ -145,7 +145,7 @@ func (t *Tracker) describeOwnNode() {
 	me := t.me
 	*t.view.Self = Node{
 		Contact: me.Contact, Health: me.health, Incarnation: me.meta.Incarnation, Alive: true,
-		DownReason: lb.NoUsableLink, BackAt: t.own.resumedAt, Signs: me.meta.Signs, Label: me.meta.Label,
+		DownReason: lb.NoUsableLink, BackAt: t.own.resumedAt, Signs: me.meta.Signs, Payload: me.meta.Payload,
 	}
 	t.view.GossipDown = t.gossipDown()
 	t.view.Isolated = t.gossipDown() || t.own.gossip != nil && t.own.gossip.silent()

@@ -24,6 +24,6 @@
 //	start.go       Which holders does a new speaker assume without a snapshot?
 //	verdicts.go    Which Services does it report as announced?
 //	takeovers.go   Which moves does it report, and with which reason?
-//	labels.go      Where do Nodes and Services come from if there is no cluster?
+//	payloads.go    Where do Nodes and Services come from if there is no cluster?
 //	conflicts.go   What does package conflict need to find other machines that use the addresses?
 package ownership

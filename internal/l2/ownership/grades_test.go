@@ -164,7 +164,7 @@ func TestAStalledSpeakerLosesItsClientsOnlyIfKubeProxyHangsToo(t *testing.T) {
 	for hangs, want := range map[bool]lb.Reason{false: "", true: lb.NodeFrozen} {
 		f := healthy(podsOn(true, "a", "b"))
 		f.step(Message{Notice: liveness.Notice{Crashed: "b", Silent: 400 * time.Millisecond}})
-		if len(f.takeovers) != 1 || f.takeovers[0].Reason != lb.NoSpeaker || f.answers[ofB].Absent != "b" {
+		if len(f.takeovers) != 1 || f.takeovers[0].Reason != lb.NoSpeaker || f.answers[ofB].StandInFor != "b" {
 			t.Errorf("takeovers %+v and the answer %v, want a stand-in for the reason noSpeaker", f.takeovers, f.answers[ofB])
 		}
 		if q := f.out.AskProxies; len(q) != 1 || q[0].Addr != netip.MustParseAddrPort("10.0.0.2:30000") {
@@ -198,7 +198,7 @@ func TestAFrozenNodeWithTheOnlyPodKeepsItsClients(t *testing.T) {
 		f.pass(grading.ProxyTimeout)
 		f.step(ProxyAnswer{Node: "b", Hangs: true})
 	}
-	if f.answers[ofB].Absent != "b" {
+	if f.answers[ofB].StandInFor != "b" {
 		t.Errorf("answer %v, want the MAC address of b", f.answers[ofB])
 	}
 }

@@ -73,8 +73,8 @@ type Machine struct {
 	services services
 	// advice is what this speaker gives to others that have lost the API server, or gets from them.
 	advice adviceState
-	// labels takes the place of Nodes and Services in a program without a cluster.
-	labels labels
+	// payloads takes the place of Nodes and Services in a program without a cluster.
+	payloads payloads
 	// restarted is Pods.Restarted: this node may have had clients before this speaker started.
 	restarted bool
 	// hasHolders is set in the first step after the start, when the Table gets its first holders.
@@ -103,7 +103,7 @@ func New(c Config) *Machine {
 	m.detector = conflict.New(conflictView{m})
 	m.advice.given = map[lb.NodeName]*Advice{}
 	m.advice.received = map[lb.NodeName]*Advice{}
-	m.labels.inputs = c.Inputs
+	m.payloads.inputs = c.Inputs
 	m.updateInputs()
 	return m
 }
@@ -159,11 +159,11 @@ func (m *Machine) update() {
 
 func (m *Machine) updateSelf() liveness.Changes {
 	m.updateCatchUp()
-	told := m.grader.Told()
+	reported := m.grader.Reported()
 	published := m.nodes.Self.Signs
 	signs := m.grader.OwnSigns(m.now, m.nodes.Peers, m.advice.catchingUp)
-	changes := m.tracker.UpdateSelf(grading.TextOf(signs), string(m.labels.own))
-	if signs != told {
+	changes := m.tracker.UpdateSelf(grading.TextOf(signs), string(m.payloads.own))
+	if signs != reported {
 		m.out.StatusChanged = true
 	}
 	if m.nodes.Self.Signs != published {
@@ -219,7 +219,7 @@ type Status struct {
 // Status returns the current status. The caller must not change it.
 func (m *Machine) Status() Status {
 	found := m.detector.Status()
-	return Status{m.tracker.Status(), m.grader.Told(), m.grader.Grades().WithoutAPI, found.Conflicts, found.Probed}
+	return Status{m.tracker.Status(), m.grader.Reported(), m.grader.Grades().WithoutAPI, found.Conflicts, found.Probed}
 }
 
 // Nodes returns what is known about the nodes. It is valid until the next step.

@@ -66,7 +66,7 @@ func newFixture(c Config, events ...Event) *fixture {
 		L2Advertisements: []lb.L2Advertisement{{Pools: []lb.PoolName{"pool"}, Nodes: []lb.NodeName{"a", "b", "c"}}},
 	}}
 	f.now = time.Hour
-	f.step(append(events, Cluster{View: f.view}, unassigned, liveness.Searched{})...)
+	f.step(append(events, Cluster{View: f.view}, unassigned, liveness.FirstSearchEnded{})...)
 	f.pass(time.Second)
 	return f
 }
@@ -213,7 +213,7 @@ func TestWithoutGossipAMoveHasNoDrainTime(t *testing.T) {
 	f := threeNodes()
 	f.Machine = New(Config{Self: liveness.Contact{Name: "a"}, Incarnation: 1})
 	f.now = time.Hour
-	f.step(liveness.Links{eth(0, "10.0.0.1/16")}, liveness.Searched{}, Cluster{View: f.view}, web("web", ofB))
+	f.step(liveness.Links{eth(0, "10.0.0.1/16")}, liveness.FirstSearchEnded{}, Cluster{View: f.view}, web("web", ofB))
 	if len(f.answers) > 0 {
 		t.Errorf("answers %v, although b ranks first", f.answers)
 	}

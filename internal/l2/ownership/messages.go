@@ -11,6 +11,10 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
+// Some JSON keys differ from the names of their fields, here and in the packages liveness and
+// holders. Speakers of two releases talk to each other during an upgrade, so a key stays when its
+// field is renamed.
+
 // Message is what speakers send each other directly, as JSON. It has a Notice, a State or a Report.
 type Message struct {
 	// Notice is zero if the message has one of the other two.

@@ -37,7 +37,7 @@ func TestAllSpeakersWithoutSignsAreAlike(t *testing.T) {
 func TestStatesBeyondTheLimitsAreRefused(t *testing.T) {
 	many := func(element string) string { return "[" + strings.Repeat(element+",", 64) + element + "]" }
 	for name, fields := range map[string]string{
-		"no run":           `"report":{}`,
+		"no incarnation":   `"report":{}`,
 		"many links":       `"report":{"run":1,"signs":"w"},"links":` + many(`{"name":"a"}`),
 		"no signs":         `"report":{"run":1}`,
 		"a long tolerance": `"report":{"run":1,"signs":"w"},"tolerance":31000000000`,

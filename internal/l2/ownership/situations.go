@@ -65,7 +65,7 @@ func (m *Machine) situationOf(addr netip.Addr, e election) *holders.Situation {
 	}
 	s.Exists = true
 	s.Owner = e.ownerName()
-	s.Forwarder = m.forwarderOf(addr, e)
+	s.ServingNode = m.servingNodeOf(addr, e)
 	s.Announces = e.announces
 	s.Links = e.links
 	s.ProxyPending = e.proxyPending
@@ -73,7 +73,7 @@ func (m *Machine) situationOf(addr netip.Addr, e election) *holders.Situation {
 	s.Resyncing = m.nodes.Resyncing
 	s.Isolated = m.nodes.Isolated
 	var buffer [16]lb.NodeName
-	names := m.holders.Nodes(append(buffer[:0], m.nodes.Self.Name, s.Owner, s.Forwarder), addr)
+	names := m.holders.Nodes(append(buffer[:0], m.nodes.Self.Name, s.Owner, s.ServingNode), addr)
 	for i, name := range names {
 		if n := m.node(name); n != nil && !slices.Contains(names[:i], name) {
 			s.Nodes = append(s.Nodes, m.describe(n, addr, e))
@@ -106,8 +106,8 @@ func (m *Machine) describe(n *liveness.Node, addr netip.Addr, e election) holder
 	return d
 }
 
-// forwarderOf returns the node that should get the clients: the owner, unless it cannot serve.
-func (m *Machine) forwarderOf(addr netip.Addr, e election) lb.NodeName {
+// servingNodeOf returns the node that should get the clients: the owner, unless it cannot serve.
+func (m *Machine) servingNodeOf(addr netip.Addr, e election) lb.NodeName {
 	if e.owner == nil || !e.localTraffic() || m.canServe(e.owner, addr, e) {
 		return e.ownerName()
 	}

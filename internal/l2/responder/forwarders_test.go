@@ -70,7 +70,7 @@ func TestClientsStayWithTheNodeOfAnAbsentOwner(t *testing.T) {
 			}
 		}
 		w.set([]lb.Link{eth0},
-			lb.Announcement{Address: vip4, Role: lb.QuietOwner, Absent: "node-b"}, lb.Announcement{Address: vip6, Role: lb.QuietOwner, Absent: "node-b"})
+			lb.Announcement{Address: vip4, Role: lb.QuietOwner, StandInFor: "node-b"}, lb.Announcement{Address: vip6, Role: lb.QuietOwner, StandInFor: "node-b"})
 		w.SetNodes([]lb.Neighbor{{Node: "node-b", Link: 2, MAC: otherMAC[:]}, {Node: "node-c", Link: 1, MAC: otherMAC[:]}})
 		w.conn("ARP eth0").frames <- arpFrame(t, arp.OperationRequest, clientMAC, broadcast, clientMAC, client4, mac{}, vip4)
 		if synctest.Wait(); len(w.take(&w.sent)) > 0 || w.Stats().Drops["unknownMAC"] != 1 {
@@ -81,7 +81,7 @@ func TestClientsStayWithTheNodeOfAnAbsentOwner(t *testing.T) {
 		answers("the client already uses this node", clientMAC, ownMAC, ownMAC)
 		answers("the request comes from the owner's node", owner, broadcast, ownMAC)
 		for absent, want := range map[lb.NodeName]mac{"node-b": owner, "": ownMAC} { // each change of the MAC address starts a burst
-			w.set([]lb.Link{eth0}, lb.Announcement{Address: vip4, Absent: absent}, lb.Announcement{Address: vip6, Absent: absent})
+			w.set([]lb.Link{eth0}, lb.Announcement{Address: vip4, StandInFor: absent}, lb.Announcement{Address: vip6, StandInFor: absent})
 			reply, na := w.conn("ARP eth0").lastReply, w.conn("NDP eth0").last
 			if len(w.take(&w.sent)) != 3 || mac(reply[22:28]) != want || mac(reply[32:38]) != want || mac(na[80:86]) != want || checksum(na) != 0 {
 				t.Errorf("the burst for %q has the frames %x and %x, want the MAC address %s", absent, reply, na, want)

@@ -118,7 +118,7 @@ func (r *responder) answer() {
 			why = dropForwarder
 		}
 		// A request that was sent directly to this node comes from a client that already uses this node, and should keep using it.
-		if why == answered && mac(frame[0:6]) != r.mac && !r.giveMACOf(e.Absent, reply) {
+		if why == answered && mac(frame[0:6]) != r.mac && !r.giveMACOf(e.StandInFor, reply) {
 			why = dropUnknownMAC
 		}
 		if why != answered {
@@ -266,7 +266,7 @@ func (r *responder) gratuitous(key frameKey, wanted func(*entry) bool) outgoing 
 
 // send sends a gratuitous frame, unless the Announcer is quiet or outdated.
 func (r *responder) send(e *entry, frame []byte) error {
-	if r.announcer.quiet.Load() || r.announcer.config.Outdated() || !r.giveMACOf(e.Absent, frame) {
+	if r.announcer.quiet.Load() || r.announcer.config.Outdated() || !r.giveMACOf(e.StandInFor, frame) {
 		return errObsolete
 	}
 	err := r.write(frame)

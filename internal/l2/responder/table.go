@@ -34,7 +34,7 @@ type counters struct {
 
 // continues reports whether two entries belong to the same burst.
 func (e *entry) continues(o *entry) bool {
-	return e.counters == o.counters && e.Absent == o.Absent && e.Bursts == o.Bursts
+	return e.counters == o.counters && e.StandInFor == o.StandInFor && e.Bursts == o.Bursts
 }
 
 // with returns the table for these announcements, which may be in any order. It keeps the entries that

@@ -64,7 +64,7 @@ func (w *world) judge() {
 			continue
 		}
 		w.deadNodes = append(w.deadNodes, loss.Node)
-		w.tell("the controller takes out the pods on %s, on the word of %v", loss.Node, loss.Witnesses)
+		w.tell("the controller takes out the pods on %s, as reported by %v", loss.Node, loss.Witnesses)
 		n := w.named(loss.Node)
 		reported := w.now
 		for _, witness := range loss.Witnesses { // a witness that is cut off afterwards cannot withdraw its report

@@ -143,7 +143,7 @@ func (w *world) search(s *speaker) {
 		}
 	}
 	w.after(3*ms, join)
-	w.after(wait, func() { w.deliver(s, liveness.Searched{}) })
+	w.after(wait, func() { w.deliver(s, liveness.FirstSearchEnded{}) })
 }
 
 // gossipFor carries out the actions that need gossip.

@@ -95,7 +95,7 @@ func (w *world) giversOf(s *service) (givers uint) {
 		}
 		an := n.speaker.table[s.index]
 		hasOldAnswers := w.now <= n.speaker.hungUntil+time.Second
-		if answersAll(an) && an.Absent == "" && !hasOldAnswers {
+		if answersAll(an) && an.StandInFor == "" && !hasOldAnswers {
 			givers |= 1 << n.index
 		}
 	}

@@ -41,7 +41,7 @@ func (w *world) setAnswers(s *speaker, a *ownership.Actions) {
 		svc := w.serviceAt(an.Address)
 		before := s.table[svc.index]
 		w.setAnswer(s, svc, an)
-		if draws(an) && (!draws(before) || before.Absent != an.Absent || before.Bursts != an.Bursts) {
+		if draws(an) && (!draws(before) || before.StandInFor != an.StandInFor || before.Bursts != an.Bursts) {
 			w.burst(s, svc)
 		}
 	}
@@ -109,7 +109,7 @@ func (w *world) burst(s *speaker, svc *service) {
 // macFor returns the MAC address that a speaker gives out for a Service. The result "known" is false if that is the unknown address of another node.
 func (w *world) macFor(s *speaker, svc *service) (mac lb.MAC, known bool) {
 	link := w.clientLink()
-	absent := s.table[svc.index].Absent
+	absent := s.table[svc.index].StandInFor
 	if absent == "" {
 		return s.node.ports[link].mac, true
 	}

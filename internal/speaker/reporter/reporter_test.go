@@ -31,7 +31,7 @@ func TestNetworksOmittedFromGossipCauseOneEventOnTheNode(t *testing.T) {
 	r := newTestReporter(&events)
 	machine := ownership.Config{Self: liveness.Contact{Name: "node-a"}}
 	layer2 := driver.New(log.NewNopLogger(), driver.Config{Machine: machine, Announcer: responder.New(log.NewNopLogger(), responder.Config{}), Observe: r.AddLayer2})
-	layer2.Post(liveness.Searched{}, ownership.Cluster{})
+	layer2.Post(liveness.FirstSearchEnded{}, ownership.Cluster{})
 	var links []lb.Link
 	for i := range 25 {
 		address := netip.PrefixFrom(netip.AddrFrom4([4]byte{10, 0, byte(i), 7}), 24)

@@ -79,7 +79,7 @@ func (l *Loop) Start(ctx context.Context) error {
 		return fmt.Errorf("watch Kubernetes: %w", err)
 	}
 	l.services.store.AwaitLists(ctx)
-	for _, known := range []<-chan struct{}{l.inputs.linksRead, l.layer2.Searched()} {
+	for _, known := range []<-chan struct{}{l.inputs.linksRead, l.layer2.FirstSearchEnded()} {
 		select {
 		case <-ctx.Done():
 			return nil

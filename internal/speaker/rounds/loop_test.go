@@ -57,7 +57,7 @@ func newTestSpeaker(t *testing.T, funcs interceptor.Funcs, objects ...client.Obj
 		Machine: ownership.Config{Self: liveness.Contact{Name: node}}, Announcer: responder.New(l, responder.Config{}), Observe: r.AddLayer2,
 	})
 	layer2.SetLinks([]lb.Link{})
-	layer2.Post(liveness.Searched{})
+	layer2.Post(liveness.FirstSearchEnded{})
 	changes := NewChanges()
 	links := link.New(l, nil)
 	in := NewInputs(l, Settings{Namespace: namespace, Node: node}, c.API, passwords.NewSecrets(l, c.API, namespace, changes.AddAll), links, changes)

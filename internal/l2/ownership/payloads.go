@@ -8,53 +8,53 @@ import (
 )
 
 // A program that runs without a cluster has no Nodes and no EndpointSlices. Its members tell each
-// other what these objects would say. Each member publishes a Label, and Config.Inputs turns all
-// labels into events. That happens within the step, so no election uses outdated labels.
+// other what these objects would say. Each member publishes a Payload, and Config.Inputs turns all
+// payloads into events. That happens within the step, so no election uses outdated payloads.
 
-// Label is a short text that this node publishes. The Machine does not look into it.
-type Label string
+// Payload is a short text that this node publishes. The Machine does not look into it.
+type Payload string
 
 // Participant is this node, or a node that gossip has found at some time.
 type Participant struct {
 	// Name is the name of the node.
 	Name lb.NodeName
-	// Label is what the node has published last.
-	Label Label
+	// Payload is what the node has published last.
+	Payload Payload
 	// SpeakerUp means that the node can answer ARP and NDP requests now.
 	SpeakerUp bool
 	// SpeakerSilent is described in [liveness.Node].
 	SpeakerSilent bool
 }
 
-type labels struct {
+type payloads struct {
 	// inputs is Config.Inputs. It is nil for a speaker.
 	inputs func([]Participant) []Event
 	// participants is the last argument of inputs, which runs again only if that changes.
 	participants []Participant
-	// own is the last event Label. The next update publishes it.
-	own Label
+	// own is the last event Payload. The next update publishes it.
+	own Payload
 }
 
-func (l Label) apply(m *Machine) {
-	m.labels.own = l
+func (l Payload) apply(m *Machine) {
+	m.payloads.own = l
 	m.recheck = m.now
 }
 
 // updateInputs applies the events of Config.Inputs if the participants have changed.
 func (m *Machine) updateInputs() {
-	if m.labels.inputs == nil {
+	if m.payloads.inputs == nil {
 		return
 	}
 	var all []Participant
 	for n := range m.nodes.All {
-		all = append(all, Participant{n.Name, Label(n.Label), n.SpeakerUp, n.SpeakerSilent})
+		all = append(all, Participant{n.Name, Payload(n.Payload), n.SpeakerUp, n.SpeakerSilent})
 	}
-	if slices.Equal(all, m.labels.participants) {
+	if slices.Equal(all, m.payloads.participants) {
 		return
 	}
-	m.labels.participants = all
+	m.payloads.participants = all
 	m.out.StatusChanged = true
-	for _, e := range m.labels.inputs(all) {
+	for _, e := range m.payloads.inputs(all) {
 		m.handle(e)
 	}
 }
@@ -66,7 +66,7 @@ func (m *Machine) Participates(mac lb.MAC) bool {
 }
 
 // Participants returns this node and then the others, read-only. It is nil without Config.Inputs.
-func (m *Machine) Participants() []Participant { return m.labels.participants }
+func (m *Machine) Participants() []Participant { return m.payloads.participants }
 
 // Connected reports whether other nodes or hosts reply in the network of an address.
 func (m *Machine) Connected(a netip.Addr) bool {
