@@ -28,7 +28,7 @@ func DHCPSample(pools []lb.Pool, used []netip.Addr, networks []netip.Prefix) []n
 	var ends []netip.Addr
 	for _, network := range networks {
 		for _, pool := range pools {
-			for _, r := range ownRanges(pool) {
+			for _, r := range pool.Ranges {
 				ends = append(ends, freeEnds(r, used, network)...)
 			}
 		}
@@ -43,14 +43,6 @@ func DHCPSample(pools []lb.Pool, used []netip.Addr, networks []netip.Prefix) []n
 		out = append(out, ends[i*(len(ends)-1)/(maxDiscovers-1)])
 	}
 	return out
-}
-
-// ownRanges leaves out the addresses of nodes, which may well come from DHCP.
-func ownRanges(pool lb.Pool) []lb.Range {
-	if pool.Nodes != nil {
-		return nil
-	}
-	return pool.Ranges
 }
 
 // freeEnds returns the first and the last host address of a range in an IPv4 network. It prefers
@@ -70,7 +62,8 @@ func freeEnds(r lb.Range, used []netip.Addr, network netip.Prefix) []netip.Addr 
 	return []netip.Addr{first, last}
 }
 
-// checkDHCP returns no check if DHCP was not asked.
+// checkDHCP returns no check if DHCP was not asked. It looks only at ranges: the addresses in a
+// pool of nodes may well come from DHCP.
 func checkDHCP(pools []lb.Pool, dhcp *DHCP) Check {
 	if dhcp == nil {
 		return Check{}
@@ -79,7 +72,7 @@ func checkDHCP(pools []lb.Pool, dhcp *DHCP) Check {
 	offered := slices.SortedFunc(maps.Keys(dhcp.Offers), netip.Addr.Compare)
 	for _, pool := range pools {
 		i := slices.IndexFunc(offered, func(a netip.Addr) bool {
-			return slices.ContainsFunc(ownRanges(pool), func(r lb.Range) bool { return r.Contains(a) })
+			return slices.ContainsFunc(pool.Ranges, func(r lb.Range) bool { return r.Contains(a) })
 		})
 		if i < 0 {
 			continue

@@ -67,3 +67,19 @@ func TestOnlyAnOfferInAPoolIsAProblem(t *testing.T) {
 		}
 	}
 }
+
+func TestTheAddressesOfNodesMayComeFromDHCP(t *testing.T) {
+	node := netip.MustParseAddr("10.0.0.10")
+	nodes := &lb.NodePool{Addresses: []lb.NodeAddress{{Node: "a", Address: node}}}
+	pools := append(poolWithRanges(t, "10.0.0.200/32"), lb.Pool{Name: "nodes", Nodes: nodes})
+
+	sample := DHCPSample(pools, nil, []netip.Prefix{netip.MustParsePrefix("10.0.0.0/24")})
+	if got := fmt.Sprint(sample); got != "[10.0.0.200]" {
+		t.Errorf("DHCP is asked for %s, want only the range", got)
+	}
+	offers := map[netip.Addr]netip.Addr{node: netip.MustParseAddr("10.0.0.1")}
+	got := checkDHCP(pools, &DHCP{Offers: offers})
+	if len(got.Problems) > 0 || got.Skipped != "" {
+		t.Errorf("an offer of a node's address does not pass: %+v", got)
+	}
+}
