@@ -39,7 +39,7 @@ type Absence struct {
 type Observation struct {
 	Node    lb.NodeName
 	Verdict Verdict
-	// Ready is the word of Kubernetes.
+	// Ready means that Kubernetes counts the node as ready.
 	Ready bool
 }
 

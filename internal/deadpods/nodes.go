@@ -37,7 +37,7 @@ type Loss struct {
 
 // Judge finds the dead nodes. "ready" are the nodes that Kubernetes counts as Ready, and "reports" holds the report of each speaker.
 //
-// A node is dead if two other nodes say so, or the only other one. The word of a node does not count if it is suspected itself. If half of the
+// A node is dead if two other nodes say so, or the only other one. The report of a node does not count if it is suspected itself. If half of the
 // nodes are suspected, the fault is probably in the network, and no node counts as dead. One of two nodes can: its witness reports it only while
 // a third machine answers, and has reached the API server with that report.
 //

@@ -4,7 +4,7 @@ import (
 	"time"
 )
 
-// Silence is the word of one speaker that another node has stopped answering, or answers again.
+// Silence is one speaker's report that another node has stopped answering, or answers again.
 type Silence struct {
 	Node NodeName
 	// For is how long the node had been silent when the speaker reported it.

@@ -135,7 +135,7 @@ func (o *Observer) Deadlines(now fitness.Time) (out []fitness.Time) {
 
 func (in Input) isUp(node lb.NodeName) bool { return in.Ready[node] && !in.Dead[node] }
 
-// withoutAPI returns the nodes that a current report names. The word of a node that is named itself may be older than that.
+// withoutAPI returns the nodes that a current report names. The report of a node that is named itself may be older than that.
 func (in Input) withoutAPI() map[lb.NodeName]bool {
 	namedBy := func(counts func(lb.NodeName) bool) map[lb.NodeName]bool {
 		named := map[lb.NodeName]bool{}

@@ -61,7 +61,7 @@ type Detector struct {
 	options Options
 	health  *nodeHealth
 	// reports belongs to the goroutine of the loop. hasReports is true if one of them named a node at the last verdict for the lists.
-	reports    testimonies
+	reports    witnessReports
 	hasReports atomic.Bool
 	wanted     wake.Signal
 	running    sync.WaitGroup

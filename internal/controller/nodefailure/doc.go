@@ -18,7 +18,7 @@
 //
 // The files:
 //
-//   - detector.go: when is a verdict made, and who gets it? testimonies.go: how long does a report count? attempts.go: how often is a write tried?
+//   - detector.go: when is a verdict made, and who gets it? reports.go: how long does a report count? attempts.go: how often is a write tried?
 //   - poll.go: what wakes the loop while the informer changes to another API server?
 //   - marker.go: on which nodes is there work for pods? pods.go, endpoints.go: which requests does it take? share.go: which replica sends them?
 //   - reads.go: what is read for that? workloads.go: would a mark endanger a pod? podmarks.go, endpointmarks.go: what does a mark look like?

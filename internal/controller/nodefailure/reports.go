@@ -11,34 +11,34 @@ import (
 // reportLife is how long an unchanged report counts. A speaker withdraws its report earlier, unless it has stopped.
 const reportLife = 70 * time.Second
 
-// testimonies holds what each speaker says about silent nodes.
-type testimonies map[lb.NodeName]testimony
+// witnessReports holds what each speaker says about silent nodes.
+type witnessReports map[lb.NodeName]witnessReport
 
-// testimony is the word of one speaker, with the time at which this replica first saw it.
-type testimony struct {
+// witnessReport is what one speaker reports, with the time at which this replica first saw it.
+type witnessReport struct {
 	silences []lb.Silence
 	seen     time.Time
 }
 
-// updated returns the testimonies in the current reports. An unchanged one keeps its time.
-func (t testimonies) updated(reports map[lb.NodeName]report.Node, now time.Time) testimonies {
-	next := testimonies{}
+// updated returns what the current reports say. An unchanged one keeps its time.
+func (t witnessReports) updated(reports map[lb.NodeName]report.Node, now time.Time) witnessReports {
+	next := witnessReports{}
 	for witness, r := range reports {
 		next[witness] = t[witness]
 		if !slices.Equal(r.Silences, t[witness].silences) {
-			next[witness] = testimony{r.Silences, now}
+			next[witness] = witnessReport{r.Silences, now}
 		}
 	}
 	return next
 }
 
 // silences returns what still counts. Every speaker has an entry.
-func (t testimonies) silences(now time.Time) map[lb.NodeName][]lb.Silence {
+func (t witnessReports) silences(now time.Time) map[lb.NodeName][]lb.Silence {
 	out := map[lb.NodeName][]lb.Silence{}
-	for witness, word := range t {
+	for witness, r := range t {
 		out[witness] = nil
-		if now.Sub(word.seen) < reportLife {
-			out[witness] = word.silences
+		if now.Sub(r.seen) < reportLife {
+			out[witness] = r.silences
 		}
 	}
 	return out
