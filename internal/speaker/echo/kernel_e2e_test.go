@@ -39,7 +39,7 @@ func onBridge(t *testing.T) (*Responder, nstest.Neighbor) {
 	}
 	r := New(log.NewLogfmtLogger(t.Output()), "this")
 	r.SetLinks(links)
-	r.SetService(web, []Offer{{Address: service4, Ready: true, Routed: true}})
+	r.SetService(web, []ServiceAddress{{Address: service4, Ready: true, Routed: true}})
 	ctx, stop := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	running.Go(func() { r.Start(ctx) })

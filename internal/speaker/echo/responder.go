@@ -37,7 +37,7 @@ type Responder struct {
 
 // New returns the Responder of a node.
 func New(l log.Logger, node lb.NodeName) *Responder {
-	r := &Responder{inputs: inputs{self: node, offers: map[lb.ServiceKey][]Offer{}}}
+	r := &Responder{inputs: inputs{self: node, services: map[lb.ServiceKey][]ServiceAddress{}}}
 	failed := func(err error, retry time.Duration) {
 		level.Error(l).Log("msg", "cannot answer ping", "error", err, "retry", retry)
 	}
@@ -49,17 +49,17 @@ func New(l log.Logger, node lb.NodeName) *Responder {
 	return r
 }
 
-// SetService replaces the offers of a Service.
-func (r *Responder) SetService(key lb.ServiceKey, offers []Offer) {
+// SetService replaces the addresses of a Service.
+func (r *Responder) SetService(key lb.ServiceKey, addresses []ServiceAddress) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if slices.EqualFunc(r.inputs.offers[key], offers, Offer.equal) {
+	if slices.EqualFunc(r.inputs.services[key], addresses, ServiceAddress.equal) {
 		return
 	}
-	if len(offers) == 0 {
-		delete(r.inputs.offers, key)
+	if len(addresses) == 0 {
+		delete(r.inputs.services, key)
 	} else {
-		r.inputs.offers[key] = offers
+		r.inputs.services[key] = addresses
 	}
 	r.tap.Changed()
 }
@@ -80,7 +80,7 @@ func (r *Responder) set(change func(*inputs)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	change(&r.inputs)
-	if len(r.inputs.offers) > 0 {
+	if len(r.inputs.services) > 0 {
 		r.tap.Changed()
 	}
 }
@@ -95,7 +95,7 @@ func (r *Responder) Start(ctx context.Context) { r.tap.Start(ctx) }
 func (r *Responder) updateTable() (targets []netip.Addr) {
 	r.mu.Lock()
 	in := r.inputs
-	in.offers = maps.Clone(in.offers)
+	in.services = maps.Clone(in.services)
 	r.mu.Unlock()
 	t := newTable(in)
 	r.table.Store(t)

@@ -8,8 +8,8 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// Offer is what one Service says about one of its addresses, whose pool has answerPing.
-type Offer struct {
+// ServiceAddress is what one Service says about one of its addresses, whose pool has answerPing.
+type ServiceAddress struct {
 	Address netip.Addr
 	// Ready means that the Service has a ready endpoint of the address's family.
 	Ready bool
@@ -19,8 +19,8 @@ type Offer struct {
 	Sources []netip.Prefix
 }
 
-// Offers returns the offers of a Service, given the BGP verdict of this node about it. A deleted Service is nil, and has none.
-func Offers(v *plan.View, s *plan.ServiceEndpoints, bgp lb.BGPVerdict) (out []Offer) {
+// AddressesOf returns the addresses of a Service that may get answers, given the BGP verdict of this node about it. A deleted Service is nil, and has none.
+func AddressesOf(v *plan.View, s *plan.ServiceEndpoints, bgp lb.BGPVerdict) (out []ServiceAddress) {
 	anyPoolAnswers := slices.ContainsFunc(v.Config.Pools, func(p lb.Pool) bool { return p.AnswerPing })
 	if s == nil || s.Service.Foreign || !anyPoolAnswers {
 		return nil
@@ -32,7 +32,7 @@ func Offers(v *plan.View, s *plan.ServiceEndpoints, bgp lb.BGPVerdict) (out []Of
 		}
 		isReady := func(e lb.Endpoint) bool { return e.Serving && !e.Terminating && e.IPv6 == a.Is6() }
 		covers := func(r lb.AdvertisedRoute) bool { return r.Prefix.Contains(a) }
-		out = append(out, Offer{
+		out = append(out, ServiceAddress{
 			Address: a,
 			Ready:   slices.ContainsFunc(s.Endpoints, isReady),
 			Routed:  slices.ContainsFunc(bgp.Routes, covers),
@@ -42,12 +42,12 @@ func Offers(v *plan.View, s *plan.ServiceEndpoints, bgp lb.BGPVerdict) (out []Of
 	return out
 }
 
-func (o Offer) permits(source netip.Addr) bool {
-	return o.Ready && (len(o.Sources) == 0 || inAny(o.Sources, source))
+func (a ServiceAddress) permits(source netip.Addr) bool {
+	return a.Ready && (len(a.Sources) == 0 || inAny(a.Sources, source))
 }
 
-func (o Offer) equal(other Offer) bool {
-	return o.Address == other.Address && o.Ready == other.Ready && o.Routed == other.Routed && slices.Equal(o.Sources, other.Sources)
+func (a ServiceAddress) equal(other ServiceAddress) bool {
+	return a.Address == other.Address && a.Ready == other.Ready && a.Routed == other.Routed && slices.Equal(a.Sources, other.Sources)
 }
 
 func inAny(networks []netip.Prefix, a netip.Addr) bool {

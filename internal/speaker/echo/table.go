@@ -19,7 +19,7 @@ const (
 // inputs are all that a table depends on.
 type inputs struct {
 	self      lb.NodeName
-	offers    map[lb.ServiceKey][]Offer
+	services  map[lb.ServiceKey][]ServiceAddress
 	layer2    []lb.Announcement
 	nodes     []lb.Node
 	neighbors []lb.Neighbor
@@ -40,7 +40,7 @@ type table struct {
 
 // target is an address that this node announces.
 type target struct {
-	offers []Offer
+	services []ServiceAddress
 	// owned means that this node answers all ARP or NDP requests for the address, and "routed" that it advertises the address. With neither, it is a
 	// previous owner.
 	owned, routed bool
@@ -82,23 +82,23 @@ func newTable(in inputs) *table {
 	return t
 }
 
-// announced returns the addresses that have an offer, and that this node announces in some way.
+// announced returns the addresses that some Service has, and that this node announces in some way.
 func announced(in inputs) map[netip.Addr]target {
 	targets := map[netip.Addr]target{}
-	if len(in.offers) == 0 {
+	if len(in.services) == 0 {
 		return targets
 	}
-	for _, offers := range in.offers {
-		for _, o := range offers {
-			t := targets[o.Address]
-			t.offers = append(t.offers, o)
-			t.routed = t.routed || o.Routed
-			targets[o.Address] = t
+	for _, addresses := range in.services {
+		for _, a := range addresses {
+			t := targets[a.Address]
+			t.services = append(t.services, a)
+			t.routed = t.routed || a.Routed
+			targets[a.Address] = t
 		}
 	}
 	held := map[netip.Addr]bool{}
 	for _, a := range in.layer2 {
-		if t, offered := targets[a.Address]; offered {
+		if t, known := targets[a.Address]; known {
 			t.owned = a.Role != lb.PreviousOwner
 			targets[a.Address] = t
 			held[a.Address] = true
@@ -124,9 +124,9 @@ func (t *table) judge(r icmptap.Message, at arrival) icmptap.Result {
 		return icmptap.Invalid
 	case !t.isFirst(r, at, to):
 		return icmptap.Duplicate
-	case !slices.ContainsFunc(to.offers, func(o Offer) bool { return o.Ready }):
+	case !slices.ContainsFunc(to.services, func(a ServiceAddress) bool { return a.Ready }):
 		return noEndpoint
-	case !slices.ContainsFunc(to.offers, func(o Offer) bool { return o.permits(r.From) }):
+	case !slices.ContainsFunc(to.services, func(a ServiceAddress) bool { return a.permits(r.From) }):
 		return forbidden
 	}
 	return answered

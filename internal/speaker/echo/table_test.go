@@ -26,16 +26,16 @@ func TestJudge(t *testing.T) {
 	}
 	type change func(*world)
 	otherMAC := lb.MAC{2, 0, 0, 0, 0, 2}
-	offer := func(key lb.ServiceKey, o Offer) change {
-		o.Address = service4
-		return func(w *world) { w.offers[key] = []Offer{o} }
+	service := func(key lb.ServiceKey, a ServiceAddress) change {
+		a.Address = service4
+		return func(w *world) { w.services[key] = []ServiceAddress{a} }
 	}
 	from := func(a string) change { return func(w *world) { w.request.From = addr(a) } }
 	viaNode := func(hops uint8) change { return func(w *world) { w.from, w.request.Hops = otherMAC, hops } }
 	previous := func(w *world) { w.layer2[0].Role = lb.PreviousOwner }
 	noLayer2 := func(w *world) { w.layer2 = nil }
-	routed := offer(web, Offer{Ready: true, Routed: true})
-	elsewhere := offer(web, Offer{Ready: true, Sources: networks("198.51.100.0/24")})
+	routed := service(web, ServiceAddress{Ready: true, Routed: true})
+	elsewhere := service(web, ServiceAddress{Ready: true, Sources: networks("198.51.100.0/24")})
 	onLink := func(name string) change {
 		return func(w *world) {
 			w.links = append(w.links, lb.Link{Name: name, Index: 9, Addrs: networks("192.0.2.200/32")})
@@ -55,11 +55,11 @@ func TestJudge(t *testing.T) {
 		"an address of the node":         {[]change{onLink("eth1")}, icmptap.Unrelated},
 		"IPVS and the node have it":      {[]change{onLink("kube-ipvs0"), onLink("eth1")}, icmptap.Unrelated},
 		"the port of a bond":             {[]change{func(w *world) { w.links[0].BondPort = true }}, icmptap.Unrelated},
-		"no endpoint":                    {[]change{offer(web, Offer{})}, noEndpoint},
+		"no endpoint":                    {[]change{service(web, ServiceAddress{})}, noEndpoint},
 		"another source range":           {[]change{elsewhere}, forbidden},
-		"an unreadable source range":     {[]change{offer(web, Offer{Ready: true, Sources: []netip.Prefix{{}}})}, forbidden},
-		"shared with an open Service":    {[]change{elsewhere, offer(mail, Offer{Ready: true})}, answered},
-		"the open one has no endpoint":   {[]change{elsewhere, offer(mail, Offer{})}, forbidden},
+		"an unreadable source range":     {[]change{service(web, ServiceAddress{Ready: true, Sources: []netip.Prefix{{}}})}, forbidden},
+		"shared with an open Service":    {[]change{elsewhere, service(mail, ServiceAddress{Ready: true})}, answered},
+		"the open one has no endpoint":   {[]change{elsewhere, service(mail, ServiceAddress{})}, forbidden},
 		"a broadcast source":             {[]change{from("192.0.2.255")}, icmptap.Invalid},
 		"a multicast MAC address":        {[]change{func(w *world) { w.from[0] = 1 }}, icmptap.Invalid},
 		"forwarded by a node":            {[]change{viaNode(63)}, icmptap.Duplicate},
@@ -72,9 +72,9 @@ func TestJudge(t *testing.T) {
 	} {
 		w := world{request: icmptap.Message{From: client4, To: service4, Hops: 64}, arrival: arrival{link: 2, from: lb.MAC{2}}}
 		w.inputs = inputs{
-			self:   "this",
-			offers: map[lb.ServiceKey][]Offer{web: {{Address: service4, Ready: true}}},
-			layer2: []lb.Announcement{{Address: service4}},
+			self:     "this",
+			services: map[lb.ServiceKey][]ServiceAddress{web: {{Address: service4, Ready: true}}},
+			layer2:   []lb.Announcement{{Address: service4}},
 			nodes: []lb.Node{
 				{Name: "this", PodRanges: networks("10.0.1.0/24")},
 				{Name: "other", PodRanges: networks("10.0.2.0/24"), Addresses: []netip.Addr{addr("192.0.2.2")}},
@@ -101,8 +101,8 @@ func TestEachAddressHasItsOwnPoolAndEndpoints(t *testing.T) {
 		Service:   lb.Service{Pool: "on", Addresses: []netip.Addr{service4, silent, service6}},
 		Endpoints: []lb.Endpoint{{Serving: true}, {Serving: true, Terminating: true, IPv6: true}},
 	}
-	got := Offers(v, s, lb.BGPVerdict{Routes: []lb.AdvertisedRoute{{Route: lb.Route{Prefix: networks("2001:db8::/64")[0]}}}})
-	if len(got) != 2 || !got[0].equal(Offer{Address: service4, Ready: true}) || !got[1].equal(Offer{Address: service6, Routed: true}) {
+	got := AddressesOf(v, s, lb.BGPVerdict{Routes: []lb.AdvertisedRoute{{Route: lb.Route{Prefix: networks("2001:db8::/64")[0]}}}})
+	if len(got) != 2 || !got[0].equal(ServiceAddress{Address: service4, Ready: true}) || !got[1].equal(ServiceAddress{Address: service6, Routed: true}) {
 		t.Errorf("got %+v", got)
 	}
 }

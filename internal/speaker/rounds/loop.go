@@ -153,7 +153,7 @@ func (l *Loop) round(ctx context.Context) (err error) {
 		l.sessions.Set(l.decisions.routes.Sessions(l.decisions.planner.Peers()), l.inputs.links.Links())
 	}
 	for key, svc := range services {
-		l.echo.SetService(key, echo.Offers(&l.decisions.view, svc, l.decisions.verdicts[key]))
+		l.echo.SetService(key, echo.AddressesOf(&l.decisions.view, svc, l.decisions.verdicts[key]))
 		l.relay.SetService(key, l.decisions.planner.Relays(svc))
 	}
 	l.reporter.AddBGP(verdicts, changed.all)
