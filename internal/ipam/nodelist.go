@@ -62,8 +62,8 @@ type NodeList struct {
 	Message string
 }
 
-// Circumstances is what the list of a Service depends on, besides the Service and its pool.
-type Circumstances struct {
+// ListInput is what the list of a Service depends on, besides the Service and its pool.
+type ListInput struct {
 	Troubles  map[lb.NodeName]Trouble
 	Fitness   fitness.Nodes
 	Endpoints []lb.Endpoint
@@ -71,7 +71,7 @@ type Circumstances struct {
 }
 
 // ListNodes returns the addresses for a Service whose last decision has OnNodes.
-func (a *Allocator) ListNodes(svc lb.Service, now Circumstances) NodeList {
+func (a *Allocator) ListNodes(svc lb.Service, now ListInput) NodeList {
 	troubles, endpoints := now.Troubles, now.Endpoints
 	c := a.ledger.ports.claims[svc.Key]
 	listed := svc.Shown()
@@ -147,7 +147,7 @@ func serving(offered []lb.NodeAddress, svc lb.Service, troubles map[lb.NodeName]
 
 // fittest returns the candidates of one family that belong into the list, and why the others do not. A node stays until it is unfit. It enters
 // when it is fit and steady, or if the list would otherwise be empty.
-func fittest(candidates []lb.NodeAddress, svc lb.Service, now Circumstances) (out []lb.NodeAddress, passedOver map[lb.NodeName]string) {
+func fittest(candidates []lb.NodeAddress, svc lb.Service, now ListInput) (out []lb.NodeAddress, passedOver map[lb.NodeName]string) {
 	if len(candidates) == 0 {
 		return nil, nil
 	}

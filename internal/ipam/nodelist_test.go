@@ -42,7 +42,7 @@ func TestAListKeepsWhatItHasWhileInDoubt(t *testing.T) {
 		svc := service("web")
 		c.apply(svc)
 		svc.OnNodes, svc.NodeAddresses = true, addrs(tc.listed...)
-		list := c.allocator.ListNodes(svc, ipam.Circumstances{Troubles: tc.troubles, Endpoints: []lb.Endpoint{{Node: "n02", Serving: true}}})
+		list := c.allocator.ListNodes(svc, ipam.ListInput{Troubles: tc.troubles, Endpoints: []lb.Endpoint{{Node: "n02", Serving: true}}})
 		if got := fmt.Sprint(list.Addresses, " ", list.Reason); got != tc.want {
 			t.Errorf("%s: got %s, want %s", name, got, tc.want)
 		}

@@ -42,7 +42,7 @@ func newController(pools ...lb.Pool) *controller {
 func (c *controller) store(svc lb.Service, d lb.Decision) {
 	var listed []netip.Addr
 	if d.OnNodes {
-		listed = c.allocator.ListNodes(svc, ipam.Circumstances{}).Addresses
+		listed = c.allocator.ListNodes(svc, ipam.ListInput{}).Addresses
 	}
 	if !d.KeepStatus {
 		svc.OnNodes, svc.NodeAddresses, svc.Foreign = d.OnNodes, listed, false
@@ -206,7 +206,7 @@ func TestARefusalOnlySuspendsAService(t *testing.T) {
 	c.load(refused, spare)
 	c.crash()
 	c.want(t, "web", "nodes", "")
-	list := c.allocator.ListNodes(c.services[key("web")], ipam.Circumstances{})
+	list := c.allocator.ListNodes(c.services[key("web")], ipam.ListInput{})
 	want(t, "the cause", fmt.Sprint(list.Reason, ": ", list.Message), "proxyUsesIPVS: IPVS")
 	c.apply(service("new", on("TCP/82")))
 	c.want(t, "new", "198.51.100.1 spare", "")
@@ -399,7 +399,7 @@ func TestListNodes(t *testing.T) {
 		c, svc := newController(nodes("nodes", 1, 2)), service("web")
 		svc.LocalTraffic = tc.local
 		c.apply(svc)
-		list := c.allocator.ListNodes(svc, ipam.Circumstances{Troubles: tc.troubles, Endpoints: tc.endpoints})
+		list := c.allocator.ListNodes(svc, ipam.ListInput{Troubles: tc.troubles, Endpoints: tc.endpoints})
 		if got := fmt.Sprintf("%s %s %s", lb.JoinAddresses(list.Addresses), list.Reason, list.Message); !strings.HasPrefix(got, tc.want) {
 			t.Errorf("%s: got %q, want %q", name, got, tc.want)
 		}

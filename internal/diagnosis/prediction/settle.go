@@ -208,7 +208,7 @@ func listNodes(d *diagnosis.Diagnosis, a *ipam.Allocator, services []diagnosis.S
 			services[i].NodeAddresses = nil
 			continue
 		}
-		list := a.ListNodes(s.Service, ipam.Circumstances{Troubles: troubles, Fitness: d.Survey.Known, Endpoints: d.Endpoints[s.Key]})
+		list := a.ListNodes(s.Service, ipam.ListInput{Troubles: troubles, Fitness: d.Survey.Known, Endpoints: d.Endpoints[s.Key]})
 		services[i].NodeAddresses = list.Addresses
 		why[s.Key] = list.Message
 		if list.Reason == lb.OnNodes {
