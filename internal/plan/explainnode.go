@@ -65,9 +65,9 @@ func (p *layer2Planner) explainReach(node lb.NodeName, s ServiceEndpoints) Unann
 	return out
 }
 
-// ExplainOwner rates a node as the layer 2 owner of an address. The higher the quality, the better clients reach the address on that node.
-// Quality 0 means unreachable. The result "problem" describes the node's defect, if any. A node with unknown networks counts as connected.
-func (p *Planner) ExplainOwner(node lb.NodeName, svc lb.Service, a netip.Addr) (quality int, problem string) {
+// ExplainOwner rates a node as the layer 2 owner of an address. The higher the score, the better clients reach the address on that node.
+// A score of 0 means unreachable. The result "problem" describes the node's defect, if any. A node with unknown networks counts as connected.
+func (p *Planner) ExplainOwner(node lb.NodeName, svc lb.Service, a netip.Addr) (score int, problem string) {
 	report, r := p.view.Reports[node], onLink
 	if report.Networks != nil {
 		r = connection(p.selecting(svc, a), node, report.Networks, a)
@@ -84,9 +84,9 @@ func (p *Planner) ExplainOwner(node lb.NodeName, svc lb.Service, a netip.Addr) (
 	case len(findings) > 0:
 		problem = fmt.Sprintf("%s: %s", node, findings[0].Text)
 	}
-	quality = 2 * int(r)
+	score = 2 * int(r)
 	if len(findings) == 0 {
-		quality++
+		score++
 	}
-	return quality, problem
+	return score, problem
 }

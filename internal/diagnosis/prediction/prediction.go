@@ -202,7 +202,7 @@ func announcementLoss(now, then settled, s diagnosis.Service, existed bool) stri
 			losses = append(losses, fmt.Sprintf("%s is no longer announced over layer 2", a))
 		case now.advertised[at] && !then.advertised[at]:
 			losses = append(losses, fmt.Sprintf("%s is no longer announced over BGP", a))
-		case after.quality < before.quality:
+		case after.score < before.score:
 			losses = append(losses, after.problem)
 		}
 	}

@@ -24,10 +24,10 @@ type settled struct {
 	found      []FoundSession
 }
 
-// owner is a node that announces an address over layer 2. The fields "quality" and "problem" come from [plan.Planner.ExplainOwner].
+// owner is a node that announces an address over layer 2. The fields "score" and "problem" come from [plan.Planner.ExplainOwner].
 type owner struct {
 	node    lb.NodeName
-	quality int
+	score   int
 	problem string
 }
 
@@ -177,8 +177,8 @@ func electOwners(view plan.View, services []plan.ServiceEndpoints) map[diagnosis
 			for member, verdict := range planners[i].Layer2(group) {
 				for _, o := range verdict.Owners {
 					service := group[member].Service
-					if quality, problem := planners[i].ExplainOwner(o.Node, service, o.Address); quality > 0 {
-						out[diagnosis.ServiceAddress{Service: service.Key, Address: o.Address}] = owner{o.Node, quality, problem}
+					if score, problem := planners[i].ExplainOwner(o.Node, service, o.Address); score > 0 {
+						out[diagnosis.ServiceAddress{Service: service.Key, Address: o.Address}] = owner{o.Node, score, problem}
 					}
 				}
 			}
