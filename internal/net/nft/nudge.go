@@ -24,7 +24,10 @@ const (
 	TCPFlags = 13
 )
 
-// Nudger makes TCP clients send a segment, which a rule or another host can answer with a reset.
+// Nudger sends nudges. A nudge is a TCP segment that makes an idle client send an ACK, as a
+// keep-alive does. A rule or another host can answer that ACK with a reset, so the client learns
+// at once that its connection is gone.
+//
 // A table has to exempt the nudges from connection tracking, or they would get another port.
 type Nudger struct{ socket net.PacketConn }
 
