@@ -109,7 +109,7 @@ func (g *Grader) Update(now liveness.Time, v *liveness.View) Result {
 	}
 	before := g.grades
 	g.grades = Grades{Nodes: before.Nodes, Gossips: v.Gossips}
-	for _, n := range v.Peers {
+	for _, n := range v.Others {
 		g.grades.HasMetalLB = g.grades.HasMetalLB || n.IsMetalLB && n.Forwards
 		if n.Alive && !n.Failed && API(n).IsBad() {
 			g.grades.WithoutAPI = append(g.grades.WithoutAPI, n.Name)
@@ -140,9 +140,9 @@ func (g *Grader) observeAll(v *liveness.View) {
 			g.spare[name] = g.observe(name, fitness.Signs{})
 		}
 	}
-	withoutRoutes := slices.ContainsFunc(v.Peers, ranksWithoutRoutes)
+	withoutRoutes := slices.ContainsFunc(v.Others, ranksWithoutRoutes)
 	// Without gossip, the others would not know why this node leaves an address to them.
-	allKnowRoutes := v.Gossips && !slices.ContainsFunc(v.Peers, ignoresMissingRoutes)
+	allKnowRoutes := v.Gossips && !slices.ContainsFunc(v.Others, ignoresMissingRoutes)
 	named := func(digest string) lb.NodeName { return g.names[digest] }
 	for n := range v.All {
 		frozen := n != v.Self && g.updateFreeze(n)

@@ -58,7 +58,7 @@ func TestANodeThatLosesTheLinkOfGossipBlamesNobody(t *testing.T) {
 	f.pass(2 * time.Second)
 	f.step(Gone{Name: "b"}, Gone{Name: "c"})
 	f.pass(2 * time.Minute)
-	for _, n := range f.View().Peers {
+	for _, n := range f.View().Others {
 		if !n.SpeakerUp {
 			t.Errorf("%s is no candidate, so this node takes its addresses", n.Name)
 		}

@@ -72,7 +72,7 @@ type node struct {
 	witnessState
 	// health is the result of the last update. The next one compares with it to find changes.
 	health Health
-	// view is the node's element of View.Peers. Each update overwrites it.
+	// view is the node's element of View.Others. Each update overwrites it.
 	view Node
 }
 

@@ -11,8 +11,8 @@ import (
 type View struct {
 	// Self is this node. The pointer never changes.
 	Self *Node
-	// Peers are the other nodes that have or had a speaker, sorted by name.
-	Peers []*Node
+	// Others are the other nodes that have or had a speaker, sorted by name.
+	Others []*Node
 	// Started means that this speaker has heard enough of the others to take part in elections.
 	Started bool
 	// Gossips is false if gossip is off. It never changes.
@@ -91,11 +91,11 @@ func (v *View) Node(name lb.NodeName) *Node {
 	if name == v.Self.Name {
 		return v.Self
 	}
-	i, found := slices.BinarySearchFunc(v.Peers, name, func(n *Node, name lb.NodeName) int { return cmp.Compare(n.Name, name) })
+	i, found := slices.BinarySearchFunc(v.Others, name, func(n *Node, name lb.NodeName) int { return cmp.Compare(n.Name, name) })
 	if !found {
 		return nil
 	}
-	return v.Peers[i]
+	return v.Others[i]
 }
 
 // All yields this node, and then the others.
@@ -103,7 +103,7 @@ func (v *View) All(yield func(*Node) bool) {
 	if !yield(v.Self) {
 		return
 	}
-	for _, n := range v.Peers {
+	for _, n := range v.Others {
 		if !yield(n) {
 			return
 		}
@@ -112,7 +112,7 @@ func (v *View) All(yield func(*Node) bool) {
 
 func (t *Tracker) describeOthers() {
 	t.view.Started = t.start.done
-	t.view.Peers = t.view.Peers[:0]
+	t.view.Others = t.view.Others[:0]
 	for _, n := range t.others {
 		unreachable := n.gossipPath != nil && n.gossipPath.stillDown() && t.podsUnreachable(n)
 		if unreachable != n.view.Unreachable {
@@ -137,7 +137,7 @@ func (t *Tracker) describeOthers() {
 			Payload:         n.meta.Payload,
 			FormerSigns:     n.formerSigns,
 		}
-		t.view.Peers = append(t.view.Peers, &n.view)
+		t.view.Others = append(t.view.Others, &n.view)
 	}
 }
 

@@ -90,7 +90,7 @@ func (m *Machine) advise() (due Time) {
 		return all.next
 	}
 	all.outdated = false
-	for _, n := range m.nodes.Peers {
+	for _, n := range m.nodes.Others {
 		if !grading.API(n).IsBad() || !n.Alive || !m.isAdviser() {
 			delete(all.given, n.Name)
 			continue
@@ -114,7 +114,7 @@ func (m *Machine) isAdviser() bool { return canAdvise(m.nodes.Self) && m.isAmong
 // isAmongFirst reports whether fewer than maxAdvisers of the selected nodes come before this one by name.
 func (m *Machine) isAmongFirst(selected func(*liveness.Node) bool) bool {
 	earlier := 0
-	for _, n := range m.nodes.Peers {
+	for _, n := range m.nodes.Others {
 		if n.Name < m.nodes.Self.Name && selected(n) {
 			earlier++
 		}
@@ -204,7 +204,7 @@ func (m *Machine) updateCatchUp() {
 // chooseAdvice chooses the advice to follow. It reports whether that has other addresses than before.
 func (m *Machine) chooseAdvice() (changed bool) {
 	var chosen *Advice
-	for _, n := range slices.Backward(m.nodes.Peers) {
+	for _, n := range slices.Backward(m.nodes.Others) {
 		if !m.nodes.Started || !grading.API(m.nodes.Self).IsBad() {
 			delete(m.advice.received, n.Name)
 		}

@@ -161,7 +161,7 @@ func (m *Machine) updateSelf() liveness.Changes {
 	m.updateCatchUp()
 	reported := m.grader.Reported()
 	published := m.nodes.Self.Signs
-	signs := m.grader.OwnSigns(m.now, m.nodes.Peers, m.advice.catchingUp)
+	signs := m.grader.OwnSigns(m.now, m.nodes.Others, m.advice.catchingUp)
 	changes := m.tracker.UpdateSelf(grading.TextOf(signs), string(m.payloads.own))
 	if signs != reported {
 		m.out.StatusChanged = true

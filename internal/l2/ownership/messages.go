@@ -110,10 +110,10 @@ func (m *Machine) stateFor(to *liveness.Node, ofNode *liveness.State) *State {
 
 // updateIncarnations drops the claims and advice of replaced speakers and of deleted nodes.
 func (m *Machine) updateIncarnations() {
-	for _, n := range m.nodes.Peers {
+	for _, n := range m.nodes.Others {
 		m.setIncarnation(n.Name, n.Incarnation)
 	}
-	if len(m.incarnations) == len(m.nodes.Peers) {
+	if len(m.incarnations) == len(m.nodes.Others) {
 		return
 	}
 	for name := range m.incarnations {

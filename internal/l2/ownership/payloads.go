@@ -70,5 +70,5 @@ func (m *Machine) Participants() []Participant { return m.payloads.participants 
 
 // Connected reports whether other nodes or hosts reply in the network of an address.
 func (m *Machine) Connected(a netip.Addr) bool {
-	return len(m.nodes.Peers) > 0 && !m.tracker.LinkSuspect(a)
+	return len(m.nodes.Others) > 0 && !m.tracker.LinkSuspect(a)
 }

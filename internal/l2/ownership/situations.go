@@ -111,7 +111,7 @@ func (m *Machine) servingNodeOf(addr netip.Addr, e election) lb.NodeName {
 	if e.owner == nil || !e.localTraffic() || m.canServe(e.owner, addr, e) {
 		return e.ownerName()
 	}
-	for _, n := range m.nodes.Peers {
+	for _, n := range m.nodes.Others {
 		if m.canServe(n, addr, e) {
 			return n.Name
 		}

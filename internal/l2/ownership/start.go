@@ -19,7 +19,7 @@ func (m *Machine) assumeHolders() {
 	m.hasHolders = true
 	hadSnapshot := m.holders.Start(m.now)
 	sentNoClaims := func(n *liveness.Node) bool { return n.SpeakerUp && !m.holders.HasClaimsOf(n.Name) }
-	claimsMissing := slices.ContainsFunc(m.nodes.Peers, sentNoClaims)
+	claimsMissing := slices.ContainsFunc(m.nodes.Others, sentNoClaims)
 	firstStart := !claimsMissing && !m.restarted
 	if hadSnapshot || !m.nodes.Gossips || firstStart {
 		return

@@ -18,8 +18,8 @@ func (m *Machine) view() plan.View {
 	if !m.nodes.Gossips {
 		return v
 	}
-	v.Speakers = make([]lb.NodeName, 0, len(m.nodes.Peers)+1)
-	v.Reports = make(map[lb.NodeName]plan.Report, len(m.nodes.Peers)+1)
+	v.Speakers = make([]lb.NodeName, 0, len(m.nodes.Others)+1)
+	v.Reports = make(map[lb.NodeName]plan.Report, len(m.nodes.Others)+1)
 	for n := range m.nodes.All {
 		if n.SpeakerUp {
 			v.Speakers = append(v.Speakers, n.Name)
