@@ -109,7 +109,7 @@ func (d *Diagnosis) silentPodNetworkNotes() []Problem {
 	var silent []lb.NodeName
 	for node, n := range d.Survey.Known {
 		switch evidence := n.AnyPodNetwork(); {
-		case n.PodNetwork.Has(fitness.Routed): // a node without routes then has a finding
+		case n.PodNetwork.Has(fitness.HasPodRoutes): // a node without routes then has a finding
 			return nil
 		case evidence == fitness.Silent:
 			silent = append(silent, node)
@@ -131,7 +131,7 @@ func (d *Diagnosis) silentPodNetworkNotes() []Problem {
 // may drop only the check.
 func (d *Diagnosis) someHavePodNetwork() bool {
 	for _, n := range d.Survey.Known {
-		if pods := n.PodNetwork; pods.IPv4.IsGood() || pods.IPv6.IsGood() || pods.Has(fitness.Routed) {
+		if pods := n.PodNetwork; pods.IPv4.IsGood() || pods.IPv6.IsGood() || pods.Has(fitness.HasPodRoutes) {
 			return true
 		}
 	}

@@ -19,7 +19,7 @@ func TestWhatIsSaidAboutThePodNetworkDependsOnOtherNodes(t *testing.T) {
 	}{
 		{fitness.Failed, fitness.Works, "no pod network", 0},
 		{fitness.Failed, fitness.Failed, "pod network unknown", 0},
-		{fitness.Unrouted, fitness.Routed, "no pod network", 0},
+		{fitness.LacksPodRoutes, fitness.HasPodRoutes, "no pod network", 0},
 		{fitness.Silent, fitness.Silent, "Ready", 1},
 	} {
 		var d Diagnosis

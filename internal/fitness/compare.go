@@ -75,12 +75,12 @@ func (c *checks) add(s Signs, ipv6 bool, matches func(Evidence) bool) {
 
 func (c *checks) addBad(s Signs, ipv6 bool) {
 	c.add(s, ipv6, Evidence.IsBad)
-	c.routes = c.routes || s.PodNetwork.of(ipv6) == Unrouted
+	c.routes = c.routes || s.PodNetwork.of(ipv6) == LacksPodRoutes
 }
 
 func (c *checks) addWorking(s Signs, ipv6 bool) {
 	c.add(s, ipv6, func(e Evidence) bool { return e == Works })
-	c.routes = c.routes || c.podNetwork || s.PodNetwork.of(ipv6) == Routed
+	c.routes = c.routes || c.podNetwork || s.PodNetwork.of(ipv6) == HasPodRoutes
 }
 
 // OutdatedRules is the verdict of a node without the API server about itself, after another node has seen a change that breaks its rules.
@@ -246,7 +246,7 @@ func (c Comparison) byPodNetwork(name lb.NodeName) Verdict {
 
 // lacksRoutes reports whether a node has no route to the pods of other nodes, unlike a candidate.
 func (c Comparison) lacksRoutes(name lb.NodeName) bool {
-	return c.podNetworkOf(name) == Unrouted && c.witnessed.routes
+	return c.podNetworkOf(name) == LacksPodRoutes && c.witnessed.routes
 }
 
 func (c Comparison) podNetworkOf(name lb.NodeName) Evidence {

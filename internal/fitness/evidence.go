@@ -15,7 +15,8 @@ const (
 	// Unchecked means that there is nothing to check with, or no result yet.
 	Unchecked Evidence = ""
 	Works     Evidence = "works"
-	// Faltering means that the check has begun to fail.
+	// Faltering means that a check that used to work fails, but for less than [Sensor.Patience]. It
+	// then becomes Failed. Reports have this word, so the name stays.
 	Faltering Evidence = "faltering"
 	Failed    Evidence = "failed"
 	// Recovered means that the check has failed or faltered for long, and has worked again for less than [SteadyTime].
@@ -25,21 +26,21 @@ const (
 )
 
 // Where the pod network has never answered, the routes to the pods of other nodes still show
-// whether the network plugin has started. Some plugins need no such routes, so Unrouted counts
-// against a node only beside one that has Routed or Works.
+// whether the network plugin has started. Some plugins need no such routes, so LacksPodRoutes counts
+// against a node only beside one that has HasPodRoutes or Works.
 const (
-	// Routed is Unchecked, on a node that has such a route.
-	Routed Evidence = "routed"
-	// Unrouted is Silent, on a node that has none.
-	Unrouted Evidence = "unrouted"
+	// HasPodRoutes is Unchecked, on a node that has such a route.
+	HasPodRoutes Evidence = "routed"
+	// LacksPodRoutes is Silent, on a node that has none.
+	LacksPodRoutes Evidence = "unrouted"
 )
 
 // WithoutRoutes returns what the answers alone show.
 func (e Evidence) WithoutRoutes() Evidence {
 	switch e {
-	case Routed:
+	case HasPodRoutes:
 		return Unchecked
-	case Unrouted:
+	case LacksPodRoutes:
 		return Silent
 	default:
 		return e
@@ -47,7 +48,7 @@ func (e Evidence) WithoutRoutes() Evidence {
 }
 
 // IsBad reports whether the evidence counts against a node.
-func (e Evidence) IsBad() bool { return e == Failed || e == Silent || e == Unrouted }
+func (e Evidence) IsBad() bool { return e == Failed || e == Silent || e == LacksPodRoutes }
 
 // IsGood reports whether the last check has worked.
 func (e Evidence) IsGood() bool { return e == Works || e == Recovered }

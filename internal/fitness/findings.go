@@ -24,7 +24,7 @@ func proxyText(s Signs) string {
 
 func podNetworkText(e Evidence) string {
 	switch e {
-	case Unrouted:
+	case LacksPodRoutes:
 		return "it has no route to the pods of other nodes"
 	case Silent:
 		return "no other node has ever answered it through the pod network; the cause may be here, or a firewall on all of them"
@@ -107,8 +107,8 @@ func ipv6PodsOf(s Signs) Evidence { return s.PodNetwork.IPv6 }
 // shows reports whether one check shows a fault of a node.
 func (nodes Nodes) shows(name lb.NodeName, check func(Signs) Evidence) bool {
 	here := check(nodes[name].Signs)
-	isRouted := func(e Evidence) bool { return e == Routed }
-	lacksRoutes := here == Unrouted && nodes.anywhere(check, isRouted)
+	hasRoutes := func(e Evidence) bool { return e == HasPodRoutes }
+	lacksRoutes := here == LacksPodRoutes && nodes.anywhere(check, hasRoutes)
 	return here == Failed || lacksRoutes || here.IsBad() && nodes.workAnywhere(check)
 }
 

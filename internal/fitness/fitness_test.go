@@ -92,7 +92,7 @@ func TestGrades(t *testing.T) {
 
 func TestSomeCandidateIsAlwaysFit(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	all := []fitness.Evidence{fitness.Unchecked, fitness.Works, fitness.Faltering, fitness.Failed, fitness.Recovered, fitness.Silent, fitness.Routed, fitness.Unrouted, "from the future"}
+	all := []fitness.Evidence{fitness.Unchecked, fitness.Works, fitness.Faltering, fitness.Failed, fitness.Recovered, fitness.Silent, fitness.HasPodRoutes, fitness.LacksPodRoutes, "from the future"}
 	pick := func() fitness.Evidence { return all[r.IntN(len(all))] }
 	for range 5000 {
 		nodes := fitness.Nodes{}

@@ -60,7 +60,7 @@ func TestGradesAndHarmWithoutTheRouteToOneNode(t *testing.T) {
 		{"answers need the route", fitness.Tunneled, "", nil, "abc", "doubtful fit fit", "abc"},
 		{"a plugin without routes", fitness.NoRoutes, "", nil, "abc", "fit fit fit", ""},
 	} {
-		for _, check := range []fitness.Evidence{fitness.Works, fitness.Routed} {
+		for _, check := range []fitness.Evidence{fitness.Works, fitness.HasPodRoutes} {
 			nodes := withdrawn(c.kind, check)
 			if c.edit != nil {
 				change(nodes, c.on, c.edit)

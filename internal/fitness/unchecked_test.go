@@ -25,14 +25,14 @@ func TestNetworkUnavailableNeedsASecondSign(t *testing.T) {
 	}{
 		{fitness.Unchecked, fitness.Unchecked, fitness.Doubtful},
 		{fitness.Unchecked, fitness.Works, fitness.Doubtful},
-		{fitness.Routed, fitness.Routed, fitness.Doubtful},
+		{fitness.HasPodRoutes, fitness.HasPodRoutes, fitness.Doubtful},
 		{fitness.Faltering, fitness.Works, fitness.Doubtful},
 		{fitness.Silent, fitness.Silent, fitness.Doubtful},
 		{fitness.Silent, fitness.Works, fitness.Doubtful},
-		{fitness.Unrouted, fitness.Unrouted, fitness.Doubtful},
+		{fitness.LacksPodRoutes, fitness.LacksPodRoutes, fitness.Doubtful},
 		{fitness.Failed, fitness.Failed, fitness.Doubtful},
 		{fitness.Failed, fitness.Works, fitness.Unfit},
-		{fitness.Unrouted, fitness.Routed, fitness.Unfit},
+		{fitness.LacksPodRoutes, fitness.HasPodRoutes, fitness.Unfit},
 	} {
 		nodes := podNetworks(c.onA, c.elsewhere)
 		nodes["a"] = fitness.Node{Signs: nodes["a"].Signs, NetworkUnavailable: true, NetworkLost: true}
@@ -77,12 +77,12 @@ func TestRoutesCountOnlyAgainstANodeWithoutThem(t *testing.T) {
 		onA, elsewhere fitness.Evidence
 		want           fitness.Grade
 	}{
-		{fitness.Unrouted, fitness.Routed, fitness.Doubtful},
-		{fitness.Unrouted, fitness.Works, fitness.Doubtful},
-		{fitness.Unrouted, fitness.Unrouted, fitness.Fit},
-		{fitness.Unrouted, fitness.Unchecked, fitness.Fit},
-		{fitness.Unchecked, fitness.Routed, fitness.Fit},
-		{fitness.Silent, fitness.Routed, fitness.Fit},
+		{fitness.LacksPodRoutes, fitness.HasPodRoutes, fitness.Doubtful},
+		{fitness.LacksPodRoutes, fitness.Works, fitness.Doubtful},
+		{fitness.LacksPodRoutes, fitness.LacksPodRoutes, fitness.Fit},
+		{fitness.LacksPodRoutes, fitness.Unchecked, fitness.Fit},
+		{fitness.Unchecked, fitness.HasPodRoutes, fitness.Fit},
+		{fitness.Silent, fitness.HasPodRoutes, fitness.Fit},
 	} {
 		nodes := podNetworks(c.onA, c.elsewhere)
 		d := fitness.Demand{Endpoints: pods("abc")}

@@ -23,7 +23,7 @@ func unavailable(n *fitness.Node) { n.NetworkUnavailable = true }
 func networkLost(n *fitness.Node) {
 	n.NetworkUnavailable = true
 	n.NetworkLost = true
-	n.PodNetwork = fitness.Both(fitness.Unrouted)
+	n.PodNetwork = fitness.Both(fitness.LacksPodRoutes)
 }
 
 // suffer gives some nodes a fault. All checks work on the nodes that have none.

@@ -98,7 +98,7 @@ func TestAListOfNodesFollowsTheirFitness(t *testing.T) {
 			c.wantListed(allThree, "True", "")
 			c.reports("b", func(r *report.Node) { r.Signs.PodNetwork = fitness.Both(fitness.Unchecked) })
 			c.wantListed(allThree, "True", "")
-			c.reports("b", func(r *report.Node) { r.Signs.PodNetwork = fitness.Both(fitness.Unrouted) })
+			c.reports("b", func(r *report.Node) { r.Signs.PodNetwork = fitness.Both(fitness.LacksPodRoutes) })
 			c.wantListed(withoutB, "True", "left out: b (the condition NetworkUnavailable is True)")
 			c.allWork()
 			c.setNetworkUnavailable("b", corev1.ConditionFalse)

@@ -15,11 +15,11 @@ const evidenceLetters = "-w?frs+u"
 
 var allEvidence = [...]fitness.Evidence{
 	fitness.Unchecked, fitness.Works, fitness.Faltering, fitness.Failed, fitness.Recovered, fitness.Silent,
-	fitness.Routed, fitness.Unrouted,
+	fitness.HasPodRoutes, fitness.LacksPodRoutes,
 }
 
 // The positions of the letters. Speakers of 6f22d6bf send and read only the first six. Only the
-// later ones can be Routed or Unrouted. Nobody reads the third, but it has to keep its place.
+// later ones can be HasPodRoutes or LacksPodRoutes. Nobody reads the third, but it has to keep its place.
 const (
 	proxyLetter = iota
 	apiLetter

@@ -28,7 +28,7 @@ func TestSignsInGossip(t *testing.T) {
 }
 
 func TestThePreviousReleaseGetsTheLettersThatItKnows(t *testing.T) {
-	s := fitness.Signs{PodNetwork: fitness.ByFamily[fitness.Evidence]{IPv4: fitness.Unrouted, IPv6: fitness.Routed}}
+	s := fitness.Signs{PodNetwork: fitness.ByFamily[fitness.Evidence]{IPv4: fitness.LacksPodRoutes, IPv6: fitness.HasPodRoutes}}
 	if got := TextOf(s)[:ipv4RoutesLetter]; got != "--ss--" {
 		t.Errorf("the text begins with %q", got)
 	}

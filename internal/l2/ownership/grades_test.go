@@ -17,7 +17,7 @@ var (
 	allWork     = fitness.Signs{Proxy: fitness.Works, API: fitness.Works, PodNetwork: fitness.Both(fitness.Works)}
 	noProxy     = fitness.Signs{Proxy: fitness.Failed, API: fitness.Works, PodNetwork: fitness.Both(fitness.Works)}
 	noAPI       = fitness.Signs{Proxy: fitness.Works, API: fitness.Failed, PodNetwork: fitness.Both(fitness.Works)}
-	noRoutes    = fitness.Signs{Proxy: fitness.Works, API: fitness.Works, PodNetwork: fitness.Both(fitness.Unrouted)}
+	noRoutes    = fitness.Signs{Proxy: fitness.Works, API: fitness.Works, PodNetwork: fitness.Both(fitness.LacksPodRoutes)}
 	noTunnel    = fitness.Signs{Proxy: fitness.Works, API: fitness.Works, PodNetwork: fitness.Both(fitness.Failed)}
 	addressesOf = map[lb.NodeName]string{"b": "10.0.0.2/16", "c": "10.0.0.3/16"}
 )
@@ -107,7 +107,7 @@ func TestNetworkUnavailableMovesTheClientsOnlyWithASecondSign(t *testing.T) {
 
 func TestRoutesDoNotCountWhileASpeakerRanksWithoutThem(t *testing.T) {
 	routed := allWork
-	routed.PodNetwork = fitness.Both(fitness.Routed)
+	routed.PodNetwork = fitness.Both(fitness.HasPodRoutes)
 	f := healthy(podsOn(false, "a", "b", "c"))
 	older := saying("c", routed)
 	older.Metadata.Signs = "ww----"

@@ -61,7 +61,7 @@ func (w *world) check(s *speaker) {
 	w.checkPodNetwork(s, now)
 	signs := fitness.Signs{Proxy: s.proxy.Evidence(), API: s.api.Evidence(), PodNetwork: fitness.Both(s.podNetwork.Evidence())}
 	if n.unrouted && signs.PodNetwork.Has(fitness.Silent) {
-		signs.PodNetwork = fitness.Both(fitness.Unrouted)
+		signs.PodNetwork = fitness.Both(fitness.LacksPodRoutes)
 	}
 	if signs != s.signs {
 		if s.signs != (fitness.Signs{}) || (fitness.Node{Signs: signs}).IsSuspect() {

@@ -67,9 +67,9 @@ func (f *family) evidence() fitness.Evidence {
 	answers := f.sensor.Evidence()
 	switch {
 	case answers == fitness.Silent && f.found.unrouted:
-		return fitness.Unrouted
+		return fitness.LacksPodRoutes
 	case answers == fitness.Unchecked && f.found.routed && len(f.found.peers) == 0:
-		return fitness.Routed
+		return fitness.HasPodRoutes
 	}
 	return answers
 }

@@ -341,10 +341,10 @@ func TestRoutesShowWhetherAPluginWithoutATunnelHasStarted(t *testing.T) {
 		}
 	}
 	w.after(t, time.Second, fitness.Silent)
-	expect("before the start", fitness.Unrouted)
+	expect("before the start", fitness.LacksPodRoutes)
 	w.start(onlyRoutes)
 	w.after(t, time.Second, fitness.Unchecked)
-	expect("after the start", fitness.Routed)
+	expect("after the start", fitness.HasPodRoutes)
 	w.routes = []route{{to: netip.MustParsePrefix("10.244.0.0/16")}}
 	w.after(t, time.Second)
 	expect("with pods in an attached network", fitness.Unchecked)

@@ -124,7 +124,7 @@ func (w *world) drawNodes() {
 	w.ready = map[lb.NodeName]bool{}
 	evidence := func() fitness.Evidence {
 		const works = fitness.Works
-		return oneOf(w, works, works, works, works, fitness.Failed, fitness.Failed, fitness.Unrouted)
+		return oneOf(w, works, works, works, works, fitness.Failed, fitness.Failed, fitness.LacksPodRoutes)
 	}
 	for i := range 2 + w.IntN(4) {
 		name := lb.NodeName(fmt.Sprint("node-", i))
