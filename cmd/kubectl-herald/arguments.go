@@ -64,7 +64,7 @@ func hasService(c diagnosis.Cluster, key lb.ServiceKey) bool {
 }
 
 func serviceWith(c diagnosis.Cluster, addr netip.Addr) (lb.ServiceKey, error) {
-	i := slices.IndexFunc(c.Services, func(s diagnosis.Service) bool { return slices.Contains(s.Shown(), addr) })
+	i := slices.IndexFunc(c.Services, func(s diagnosis.Service) bool { return slices.Contains(s.PublishedAddresses(), addr) })
 	if i < 0 {
 		return lb.ServiceKey{}, fmt.Errorf("%s See also: kubectl herald pools find %s", diagnosis.New(c).WhoHas(addr).Verdict, addr)
 	}

@@ -97,7 +97,7 @@ func (d *Diagnosis) faultOf(s Service) *fault {
 		f = whyNotDeleted(s)
 	case s.Rival != "":
 		f = whyContested(s)
-	case len(s.Shown()) == 0:
+	case len(s.PublishedAddresses()) == 0:
 		f = d.whyNoAddress(s)
 	case s.OnNodes:
 		f = cmp.Or(d.recordedFault(s), d.whyFailingOnNodes(s), d.whyOtherAddress(s))

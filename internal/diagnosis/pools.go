@@ -197,7 +197,7 @@ type Found struct {
 func (d *Diagnosis) Find(a netip.Addr) Found {
 	out := Found{Address: a, Unreadable: d.Unreadable}
 	for _, s := range d.Services {
-		if slices.Contains(s.Shown(), a) {
+		if slices.Contains(s.PublishedAddresses(), a) {
 			out.Services = append(out.Services, s.Key.String())
 		}
 	}

@@ -134,7 +134,7 @@ func assignmentNotes(s Service) []Problem {
 func (d *Diagnosis) pendingNotes() []Problem {
 	var pending []lb.ServiceKey
 	for _, s := range d.Services {
-		if len(s.Shown()) == 0 && !s.AwaitsCleanup {
+		if len(s.PublishedAddresses()) == 0 && !s.AwaitsCleanup {
 			pending = append(pending, s.Key)
 		}
 	}

@@ -74,7 +74,7 @@ type ListInput struct {
 func (a *Allocator) ListNodes(svc lb.Service, now ListInput) NodeList {
 	troubles, endpoints := now.Troubles, now.Endpoints
 	c := a.ledger.ports.claims[svc.Key]
-	listed := svc.Shown()
+	listed := svc.PublishedAddresses()
 	p := a.pools.poolNamed(c.pool)
 	switch {
 	case !p.hasNodes():
@@ -124,7 +124,7 @@ func serving(offered []lb.NodeAddress, svc lb.Service, troubles map[lb.NodeName]
 			terminates[e.Node] = e.Terminating && (only || !seen)
 		}
 	}
-	listed := svc.Shown()
+	listed := svc.PublishedAddresses()
 	var best, rest []lb.NodeAddress
 	for _, n := range offered {
 		trouble := troubles[n.Node]
@@ -158,7 +158,7 @@ func fittest(candidates []lb.NodeAddress, svc lb.Service, now ListInput) (out []
 	otherFamily := func(e lb.Endpoint) bool { return e.IPv6 != candidates[0].Address.Is6() }
 	endpoints := slices.DeleteFunc(slices.Clone(now.Endpoints), otherFamily)
 	comparison := fitness.Compare(now.Fitness, names, fitness.Demand{Service: svc, Endpoints: endpoints, Changes: now.Changes})
-	listed := svc.Shown()
+	listed := svc.PublishedAddresses()
 	passedOver = map[lb.NodeName]string{}
 	var unsteady []lb.NodeAddress
 	for _, n := range candidates {

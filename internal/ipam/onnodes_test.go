@@ -96,7 +96,7 @@ func (c *controller) remove(name string) {
 func (c *controller) want(t *testing.T, name, status, message string) {
 	t.Helper()
 	svc, d := c.services[key(name)], c.last[key(name)]
-	if got := strings.TrimSpace(lb.JoinAddresses(svc.Shown()) + " " + string(svc.Pool)); got != status || !strings.Contains(d.Message+d.ClearMessage, message) {
+	if got := strings.TrimSpace(lb.JoinAddresses(svc.PublishedAddresses()) + " " + string(svc.Pool)); got != status || !strings.Contains(d.Message+d.ClearMessage, message) {
 		t.Errorf("%s has %q with the message %q, want %q with %q", name, got, d.Message+d.ClearMessage, status, message)
 	}
 }

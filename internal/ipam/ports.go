@@ -242,7 +242,7 @@ func (ps *poolSet) adopting(svc lb.Service) *pool {
 
 // onNodes returns a Service that has its ports on the nodes of a pool.
 func onNodes(svc lb.Service, pool lb.PoolName) lb.Service {
-	svc.NodeAddresses = svc.Shown()
+	svc.NodeAddresses = svc.PublishedAddresses()
 	svc.OnNodes = true
 	svc.Pool = pool
 	svc.Addresses = nil

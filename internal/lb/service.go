@@ -84,8 +84,8 @@ func (s Service) RecordedPools() []PoolName {
 	return SortedSet(append(slices.Collect(maps.Values(s.OtherPools)), s.Pool))
 }
 
-// Shown returns the addresses on which clients connect to the Service.
-func (s Service) Shown() []netip.Addr {
+// PublishedAddresses returns the addresses on which clients connect to the Service.
+func (s Service) PublishedAddresses() []netip.Addr {
 	if s.OnNodes {
 		return s.NodeAddresses
 	}

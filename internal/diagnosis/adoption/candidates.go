@@ -45,8 +45,8 @@ func (p *proposer) findCandidates(services []corev1.Service, o Options) (groups 
 		case why != "" && p.isLeftAlone(c, o):
 			continue
 		case why != "" && !o.AllClasses:
-			p.lose(c.Key, c.Shown(), why+"; leave it to its load balancer, or see --all-classes")
-		case len(c.Shown()) == 0:
+			p.lose(c.Key, c.PublishedAddresses(), why+"; leave it to its load balancer, or see --all-classes")
+		case len(c.PublishedAddresses()) == 0:
 			others = append(others, c.Service)
 			if o.Has(c.Key) {
 				p.note("%s has no IP address now, so it has none to keep.", c.Key)
@@ -95,7 +95,7 @@ func (p *proposer) class(services []corev1.Service) string {
 func (p *proposer) isLeftAlone(c *candidate, o Options) bool {
 	class := clusterreader.ClassOf(c.object)
 	hasInstallation := slices.ContainsFunc(p.cluster.Installations, func(i diagnosis.Installation) bool { return i.Class == class && i.Selector != "" })
-	return !o.Has(c.Key) || len(c.Shown()) == 0 || hasInstallation && !o.AllClasses
+	return !o.Has(c.Key) || len(c.PublishedAddresses()) == 0 || hasInstallation && !o.AllClasses
 }
 
 func (p *proposer) belongsToNode(a netip.Addr) bool {
@@ -141,7 +141,7 @@ func groupByAddress(all []*candidate) (groups []group) {
 
 // keepable returns the addresses that Herald can give a Service at all, and records the others as lost.
 func (p *proposer) keepable(c *candidate) []netip.Addr {
-	kept, rest := split(c.Shown(), func(a netip.Addr) bool { return hasFamily(c.ClusterIPs, a) })
+	kept, rest := split(c.PublishedAddresses(), func(a netip.Addr) bool { return hasFamily(c.ClusterIPs, a) })
 	p.lose(c.Key, rest, "the Service has no cluster IP of this family")
 	if c.listsNodes {
 		kept, rest = split(kept, p.belongsToNode)

@@ -126,10 +126,10 @@ func fullPools(a *ipam.Allocator, s settled) (out []string) {
 func stillPending(now, then settled) (out []string) {
 	waited := map[lb.ServiceKey]bool{}
 	for _, s := range now.Services {
-		waited[s.Key] = len(s.Shown()) == 0
+		waited[s.Key] = len(s.PublishedAddresses()) == 0
 	}
 	for _, s := range then.Services {
-		if waited[s.Key] && len(s.Shown()) == 0 {
+		if waited[s.Key] && len(s.PublishedAddresses()) == 0 {
 			out = append(out, fmt.Sprintf("Service %s still has no address: %s", s.Key, cmp.Or(then.refusals[s.Key], "no node can serve it")))
 		}
 	}
@@ -160,7 +160,7 @@ func serviceChanges(now, then settled) []ServiceChange {
 	for _, s := range then.Services {
 		old, existed := before[s.Key]
 		delete(before, s.Key)
-		c := ServiceChange{Service: s.Key.String(), Before: old.Shown(), After: s.Shown(), Why: announcementLoss(now, then, s, existed)}
+		c := ServiceChange{Service: s.Key.String(), Before: old.PublishedAddresses(), After: s.PublishedAddresses(), Why: announcementLoss(now, then, s, existed)}
 		lost := slices.ContainsFunc(c.Before, func(a netip.Addr) bool { return !slices.Contains(c.After, a) })
 		if lost && !staysOnNodes(old, s) || !existed && len(c.After) == 0 {
 			c.Why = cmp.Or(then.refusals[s.Key], "it gets no address")
@@ -170,8 +170,8 @@ func serviceChanges(now, then settled) []ServiceChange {
 		}
 	}
 	for key, s := range before {
-		if len(s.Shown()) > 0 {
-			out = append(out, ServiceChange{Service: key.String(), Before: s.Shown(), Why: cmp.Or(then.Ignored[key], "it is deleted")})
+		if len(s.PublishedAddresses()) > 0 {
+			out = append(out, ServiceChange{Service: key.String(), Before: s.PublishedAddresses(), Why: cmp.Or(then.Ignored[key], "it is deleted")})
 		}
 	}
 	slices.SortFunc(out, func(a, b ServiceChange) int { return cmp.Compare(a.Service, b.Service) })

@@ -105,7 +105,7 @@ func assign(d *diagnosis.Diagnosis, a *ipam.Allocator, services []diagnosis.Serv
 		s := &out[index[key]]
 		why[key] = ipam.WithoutPrefix(key, cmp.Or(decision.ClearMessage, decision.Message))
 		if !decision.KeepStatus {
-			s.NodeAddresses = s.Shown()
+			s.NodeAddresses = s.PublishedAddresses()
 			s.Addresses = decision.Addresses
 			s.Pool, s.OtherPools = decision.Pool, decision.OtherPools
 			s.OnNodes = decision.OnNodes
