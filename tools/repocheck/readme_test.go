@@ -105,7 +105,7 @@ func TestTheSentencesOfTheREADMEHaveTheMediansOfThePageNumbers(t *testing.T) {
 		{"layer 2", "no answer for $1 over layer 2"},
 		{"BGP with BFD at 3 × 100 ms", "for $1 over BGP with BFD"},
 		{"a node dies", "$2 of $1 new connections failed within 10 s, and $3 took a second or more"},
-		{"busy, through the dead node: the last reset comes after", "busy ones have it within $1"},
+		{"busy, through the dead node: the last reset comes after", "busy ones have it after about $1"},
 		{"busy, to the dead pod: the last reset comes after", "to its pods get a reset after $1"},
 		{"only receiving, from the dead pod: the last reset comes after", "a reset after $1, whether"},
 		{"CPU of a speaker's pod", "An idle speaker uses $1 of a core"},
