@@ -48,9 +48,9 @@ func jumpControllerClock(leading bool) func(context.Context, *cluster, fault) er
 func (c *cluster) jumpClock(ctx context.Context, pod *corev1.Pod, f fault) error {
 	random := f.rand()
 	offset := choose(random, clockJumps...) * choose[time.Duration](random, 1, -1)
-	// On a busy machine, an address may move or a session may end, so the test then tries again. A violated guarantee fails the test immediately.
+	// After a stall, an address may move or a session may end. A violated guarantee fails the test immediately.
 	var violation error
-	err := herald.Repeat(c.log.infof, func() error {
+	err := herald.Repeat(c.log.infof, herald.FailoverStall, func() error {
 		start := time.Now()
 		before, err := c.describeContinuity(ctx)
 		if err != nil {

@@ -53,21 +53,6 @@ func AwaitTexts(ctx context.Context, run func(context.Context) string, texts ...
 	})
 }
 
-// repetitions is how often Repeat tries.
-const repetitions = 5
-
-// Repeat calls the function attempt until it succeeds, at most five times. Use Repeat for checks that fail if a process stalls for a moment.
-// A busy machine makes only some attempts fail, but a bug in Herald makes all attempts fail. The function log receives the errors.
-func Repeat(log func(format string, args ...any), attempt func() error) (err error) {
-	for n := range repetitions {
-		if err = attempt(); err == nil {
-			return nil
-		}
-		log("attempt %d of %d: %v", n+1, repetitions, err)
-	}
-	return err
-}
-
 // AwaitDenial waits until Herald's webhook denies the creation of an object. The denial must contain the given message. The
 // object is not stored.
 func AwaitDenial(ctx context.Context, l *lab.Lab, object, message string) error {

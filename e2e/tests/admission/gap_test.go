@@ -29,8 +29,8 @@ func TestTheWebhookIsAlwaysAvailable(t *testing.T) {
 
 	check := func(name string, replicas int, change func(*testing.T, *attempts)) {
 		t.Run(name, func(t *testing.T) {
-			// herald.Repeat is needed on a busy machine: if Kubernetes stalls for two seconds, the API server calls a replica that has stopped.
-			must.Succeed(t, herald.Repeat(t.Logf, func() error {
+			// If Kubernetes stalls for two seconds, the API server calls a replica that has stopped.
+			must.Succeed(t, herald.Repeat(t.Logf, 2*time.Second, func() error {
 				scale(ctx, t, replicas)
 				attempts := startAttempts(ctx, clients)
 				change(t, attempts)

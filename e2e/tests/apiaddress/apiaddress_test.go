@@ -102,7 +102,7 @@ func (s *site) isolate(n lab.Host)   { must.Succeed(s.t, s.Isolate(s.ctx, lab.LA
 func (s *site) unisolate(n lab.Host) { must.Succeed(s.t, s.Unisolate(s.ctx, lab.LAN, n)) }
 
 func TestAShortPauseOfTheMemberMovesNothing(t *testing.T) {
-	must.Succeed(t, herald.Repeat(t.Logf, func() error {
+	must.Succeed(t, herald.Repeat(t.Logf, 500*time.Millisecond, func() error {
 		s, owner := running(t, ipv4)
 		s.run(owner, "sh", "-c", `kill -STOP $(cat "$0"); sleep 1.2; kill -CONT $(cat "$0"); sleep 2`, s.HostDir(owner)+"/pid")
 		if now := s.awaitOwner(herald.AnyHost); now != owner {

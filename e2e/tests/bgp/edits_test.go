@@ -32,7 +32,7 @@ func TestNodesTakeTurnsAfterAnEdit(t *testing.T) {
 		awaitOutput(ctx, t, edited, "Warning: the change of holdTime restarts the established sessions", "kubectl", "apply", "--dry-run=server", "-f", "-")
 
 		holdTime := 30 * time.Second
-		must.Succeed(t, herald.Repeat(t.Logf, func() error {
+		must.Succeed(t, herald.Repeat(t.Logf, time.Second, func() error {
 			routeExisted := watchRoute(t, r, address)
 			for range 2 {
 				holdTime += time.Second

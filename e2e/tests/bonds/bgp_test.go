@@ -28,7 +28,7 @@ func TestBGPSessionStaysOnABondUntilAllPortsFail(t *testing.T) {
 		awaitPorts(ctx, t, "node2", lacpPortReady)
 	}
 	for _, port := range []string{"eth1", "eth2"} {
-		must.Succeed(t, herald.Repeat(t.Logf, func() error {
+		must.Succeed(t, herald.Repeat(t.Logf, bfdStall, func() error {
 			awaitBoth()
 			var repair1, repair2 func()
 			defer func() { repair1(); repair2() }()
@@ -73,7 +73,7 @@ func TestBGPOnAVLAN(t *testing.T) {
 			repair = deleteVLAN(ctx, t)
 			awaitNextHops(ctx, t, frr, addresses)
 			repair()
-			must.Succeed(t, herald.Repeat(t.Logf, func() error { awaitUp(); return lasts(ctx, t, frr, func() {}) }))
+			must.Succeed(t, herald.Repeat(t.Logf, bfdStall, func() error { awaitUp(); return lasts(ctx, t, frr, func() {}) }))
 		})
 	}
 }
@@ -108,7 +108,7 @@ func TestBGPInAVRFWithTheAddressesOfTheDefaultVRF(t *testing.T) {
 	}
 	awaitBoth()
 
-	must.Succeed(t, herald.Repeat(t.Logf, func() error {
+	must.Succeed(t, herald.Repeat(t.Logf, bfdStall, func() error {
 		awaitBoth()
 		return lasts(ctx, t, outside, func() {
 			deleteVRF()
@@ -118,7 +118,7 @@ func TestBGPInAVRFWithTheAddressesOfTheDefaultVRF(t *testing.T) {
 			awaitBoth()
 		})
 	}))
-	must.Succeed(t, herald.Repeat(t.Logf, func() error { awaitBoth(); return lasts(ctx, t, inside, func() {}) }))
+	must.Succeed(t, herald.Repeat(t.Logf, bfdStall, func() error { awaitBoth(); return lasts(ctx, t, inside, func() {}) }))
 }
 
 // Without BFD, only the speaker's view of the links ends a session before the hold time. Another VRF still has a link with the same address.
@@ -165,7 +165,7 @@ func TestKindsOfBGPSessionsInAVRF(t *testing.T) {
 			frr := startFRR(ctx, t, lab.Router2, c.neighbour)
 			createPeer(ctx, t, name, "node1", c.options+", bfdProfile: patient")
 			addresses := service(ctx, t, routed, 100)
-			must.Succeed(t, herald.Repeat(t.Logf, func() error {
+			must.Succeed(t, herald.Repeat(t.Logf, bfdStall, func() error {
 				awaitSession(ctx, t, "node1", name, isUpWithBFD)
 				return lasts(ctx, t, frr, func() {})
 			}))

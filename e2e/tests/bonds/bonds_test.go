@@ -34,7 +34,7 @@ func TestAddressStaysOnABondUntilAllPortsFail(t *testing.T) {
 			addresses := service(ctx, t, 40, 100, c.owner, "node3", c.last)
 			// Unplug each port in turn, because either port may be the active one.
 			for _, port := range []string{"eth1", "eth2"} {
-				must.Succeed(t, herald.Repeat(t.Logf, func() error {
+				must.Succeed(t, herald.Repeat(t.Logf, herald.FailoverStall, func() error {
 					awaitAnswer(ctx, t, "eth1", addresses, mac)
 					awaitPorts(ctx, t, c.owner, c.ready) // not before awaitAnswer: a port that has just come up still shows its old LACP state
 					r := record(t)
@@ -104,7 +104,7 @@ func TestAdvertisementForAVLANInterfaceReachesNoOtherVLAN(t *testing.T) {
 func TestOnlyNodesInTheVLANOwnItsAddresses(t *testing.T) {
 	ctx, first, second := begin(t), macOf("node1", "bond0"), macOf("node2", "bond0")
 	addresses := service(ctx, t, 100, 160, "node3", "node1", "node2")
-	must.Succeed(t, herald.Repeat(t.Logf, func() error {
+	must.Succeed(t, herald.Repeat(t.Logf, herald.FailoverStall, func() error {
 		awaitAnswer(ctx, t, "eth1.100", addresses, first)
 		r := record(t)
 		failOver(ctx, t, "eth1.100", addresses, first, second, func() func() { return unplug(ctx, t, "node1", "eth1", "eth2") })

@@ -148,6 +148,9 @@ func awaitNextHops(ctx context.Context, t *testing.T, frr *router.FRR, addresses
 	})
 }
 
+// bfdStall is the stall that can end a session with the BFD profile "patient", which allows 4 s.
+const bfdStall = 3 * time.Second
+
 // lasts returns an error if a session of the router ends during an action, or before BFD could have detected a failure.
 func lasts(ctx context.Context, t *testing.T, frr *router.FRR, action func()) error {
 	t.Helper()

@@ -5,6 +5,7 @@ package deploy
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/herald-lb/herald/e2e/internal/herald"
 	"github.com/herald-lb/herald/e2e/internal/must"
@@ -108,8 +109,8 @@ func TestASpeakerCannotStart(t *testing.T) {
 	ctx, u := begin(t)
 	listener := must.Get(cluster.Listen(ctx, "node2", "tcp", ":9120"))(t)
 	defer listener.Close()
-	// On a busy machine, the timeout can end an earlier step.
-	must.Succeed(t, herald.Repeat(t.Logf, func() error {
+	// After a stall, the timeout can end an earlier step.
+	must.Succeed(t, herald.Repeat(t.Logf, 5*time.Second, func() error {
 		_, err := u.Run(ctx, "! "+makeDeploy+` TIMEOUT=20s >../output 2>&1; cat ../output; grep -q 'on node "node2": exit code 1: .*address already in use' ../output`)
 		return err
 	}))

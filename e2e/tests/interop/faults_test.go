@@ -42,7 +42,7 @@ const (
 // checkRecovery checks that after the fault, clients are served and the router uses all nodes again.
 func (s *site) checkRecovery(t *testing.T, f fault) {
 	ctx := herald.Begin(t, s.lab)
-	must.Succeed(t, herald.Repeat(t.Logf, func() error {
+	must.Succeed(t, herald.Repeat(t.Logf, patience/4, func() error {
 		must.Succeed(t, s.awaitRouter(ctx, s.lab.NodeNames()))
 		if err := f.happen(s, ctx); err != nil {
 			return err

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -40,7 +41,8 @@ func TestConditionsShowWhetherAServiceIsAnnounced(t *testing.T) {
 	awaitDescription(ctx, t, "conditions", "nodeAssigned", fmt.Sprintf("announcing from node %q", owner))
 
 	t.Log("another node takes over")
-	must.Succeed(t, herald.Repeat(t.Logf, func() error {
+	// The controller overlooks a gap of one second between two announcers.
+	must.Succeed(t, herald.Repeat(t.Logf, time.Second, func() error {
 		include(ctx, t, owner)
 		awaitCondition(ctx, t, "conditions", announced, "True Announced layer 2: "+string(owner))
 		since := conditionOf(ctx, t, "conditions", announced).LastTransitionTime

@@ -114,7 +114,7 @@ func TestConnectionsStayOpenWhenAnIsolatedNodeReturns(t *testing.T) {
 		node          lab.Host
 		afterTakeover time.Duration
 	}{{next, 300 * time.Millisecond}, {last, 300 * time.Millisecond}, {next, 3800 * time.Millisecond}, {last, 1400 * time.Millisecond}} {
-		must.Succeed(t, herald.Repeat(t.Logf, func() error {
+		must.Succeed(t, herald.Repeat(t.Logf, herald.FailoverStall, func() error {
 			onNode(ctx, t, lab.Router, "ip neigh flush dev eth0")
 			open := must.Get(herald.OpenConnections(ctx, cluster, lab.Router, addresses, count))(t)
 			defer open.Stop()

@@ -77,7 +77,7 @@ func TestFrozenSpeaker(t *testing.T) {
 	pid, err := herald.PID(ctx, cluster, pod)
 	must.Succeed(t, err)
 	t.Cleanup(func() { onNode(context.Background(), t, owner, "kill -CONT "+pid) })
-	must.Succeed(t, herald.Repeat(t.Logf, func() error {
+	must.Succeed(t, herald.Repeat(t.Logf, herald.FailoverStall, func() error {
 		onNode(ctx, t, owner, "kill -STOP "+pid)
 		awaitOwner(ctx, t, addresses, owner)
 		awaitOwner(ctx, t, addresses, next) // after --l2-restart-time

@@ -26,7 +26,7 @@ func TestNoRequestIsLostDuringAHandover(t *testing.T) {
 	for n := range 100 {
 		requests.Senders = append(requests.Senders, netip.AddrFrom4([4]byte{192, 168, 10, byte(100 + n)}))
 	}
-	must.Succeed(t, herald.Repeat(t.Logf, func() error {
+	must.Succeed(t, herald.Repeat(t.Logf, 400*time.Millisecond, func() error {
 		awaitOwner(ctx, t, []netip.Addr{address}, owner)
 		var latencies []arping.Latencies
 		measured := make(chan error)

@@ -216,7 +216,7 @@ func TestNoBurstAfterTheCableIsBack(t *testing.T) {
 	owner := first(addresses[0], all()...)
 	awaitOwner(ctx, t, addresses, owner)
 	t.Cleanup(func() { must.Succeed(t, cluster.CableIn(context.Background(), owner)) })
-	must.Succeed(t, herald.Repeat(t.Logf, func() error { // retry, because a node that stalls for a moment counts as failed and causes a burst
+	must.Succeed(t, herald.Repeat(t.Logf, herald.FailoverStall, func() error {
 		must.Succeed(t, cluster.CableOut(ctx, owner))
 		awaitOwner(ctx, t, addresses, first(addresses[0], others(owner)...))
 		recorded := capture(ctx, t)

@@ -68,30 +68,32 @@ func awaitOwners(ctx context.Context, t *testing.T, addresses []netip.Addr, want
 // awaitNewOwners waits until each address has moved away from the old owner, and checks that no second host answers in the next seconds.
 // A call of herald.Responders without any answer is not an error: on a busy machine, the answer can arrive too late.
 //
-// If the check fails, it is repeated, because awaitOwners may have returned the wrong host. Suppose that the old owner has just gained the address and
-// then loses contact with the other speakers. For a moment, it answers with the MAC address of the node that owned the address before.
-// awaitOwners then mistakes that node for the new owner.
+// An old owner that has just gained the address and then loses contact with the other speakers
+// answers for a moment with the MAC address of the node that owned the address before. So the new
+// owner is the first other host that answers twice in a row.
 func awaitNewOwners(ctx context.Context, t *testing.T, addresses []netip.Addr, old lab.Host) {
 	t.Helper()
-	must.Succeed(t, herald.Repeat(t.Logf, func() error {
-		owners := awaitOwners(ctx, t, addresses, herald.OtherThan(old))
-		var all errgroup.Group
-		for i, a := range addresses {
-			all.Go(func() error {
-				for range 3 { // each call takes a second
-					hosts, err := herald.Responders(ctx, cluster, a)
-					if err != nil {
-						return err
-					}
-					if len(hosts) > 0 && !slices.Equal(hosts, owners[i:i+1]) {
-						return fmt.Errorf("%s: %v answer, want only %s", a, hosts, owners[i])
-					}
+	var before []lab.Host
+	owners := awaitOwners(ctx, t, addresses, herald.OtherThan(old))
+	for !slices.Equal(before, owners) {
+		before, owners = owners, awaitOwners(ctx, t, addresses, herald.OtherThan(old))
+	}
+	var all errgroup.Group
+	for i, a := range addresses {
+		all.Go(func() error {
+			for range 3 { // each call takes a second
+				hosts, err := herald.Responders(ctx, cluster, a)
+				if err != nil {
+					return err
 				}
-				return nil
-			})
-		}
-		return all.Wait()
-	}))
+				if len(hosts) > 0 && !slices.Equal(hosts, owners[i:i+1]) {
+					return fmt.Errorf("%s: %v answer, want only %s", a, hosts, owners[i])
+				}
+			}
+			return nil
+		})
+	}
+	must.Succeed(t, all.Wait())
 }
 
 // awaitAnswers waits until each address has accepted a connection from the given host.
