@@ -100,9 +100,13 @@ func startGuest(ctx context.Context) error {
 	return uml.AwaitBoot(ctx, cluster.LogFile(lab.Control, "guest"), func() bool {
 		ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 		defer cancel()
-		_, err := inGuest(ctx, "true")
-		return err == nil
+		return guestAnswers(ctx)
 	})
+}
+
+func guestAnswers(ctx context.Context) bool {
+	_, err := inGuest(ctx, "true")
+	return err == nil
 }
 
 // capabilities are those of a speaker that allows passive peers. DAC_READ_SEARCH lets it start from a clone in a user's home directory.

@@ -61,6 +61,7 @@ func enter(ctx context.Context, l *lab.Lab) error {
 	} else if err != nil {
 		return err
 	}
+	go herald.ExitIfFrozen(context.WithoutCancel(ctx), l, guestAnswers)
 	return startSpeakers(ctx)
 }
 

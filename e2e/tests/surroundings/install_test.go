@@ -66,8 +66,19 @@ func startLab(t *testing.T, options lab.Options) *lab.Lab {
 		// This is the default on virtual machines. A speaker does not recognize a guest as one.
 		const tolerance = "metallb.io/pause-tolerance=1s"
 		must.Get(l.Exec(t.Context(), lab.Control, "kubectl", "annotate", "nodes", "--all", tolerance))(t)
+		watchGuests(t.Context(), l)
 	}
 	return l
+}
+
+// watchGuests ends the suite if a guest freezes. On a node without power, a command fails at once.
+func watchGuests(ctx context.Context, l *lab.Lab) {
+	for _, node := range l.NodeNames() {
+		go herald.ExitIfFrozen(ctx, l, func(probe context.Context) bool {
+			_, _ = l.Exec(probe, node, "true")
+			return probe.Err() == nil
+		})
+	}
 }
 
 func (s *story) createServices(ctx context.Context, t *testing.T) {
