@@ -8,9 +8,20 @@ import (
 	"testing"
 
 	"github.com/herald-lb/herald/e2e/internal/herald"
+	"github.com/herald-lb/herald/e2e/internal/manifests"
 	"github.com/herald-lb/herald/e2e/internal/must"
 	"github.com/herald-lb/herald/e2e/lab"
 )
+
+// This is the short form of TestWithInit, for "make check".
+func TestInitProposesAPoolThatWorks(t *testing.T) {
+	inEmptyCluster(t, "first Service", func(c cluster) {
+		must.Succeed(c.t, herald.InstallLight(c.ctx, c.Lab, root))
+		c.await("kubectl herald init | kubectl apply -f -", "exit status 0")
+		must.Succeed(c.t, c.Apply(c.ctx, manifests.Service))
+		c.awaitAnswers(must.Get(herald.AwaitAddresses(c.ctx, c.Lab, "default", "web", 2))(c.t))
+	})
+}
 
 func TestWithInit(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "pool.yaml")

@@ -96,6 +96,24 @@ func (f *filtered) unplug(ctx context.Context, t *testing.T, d time.Duration) {
 	must.Succeed(t, world.CableIn(ctx, f.victim))
 }
 
+// This test measures no time, so "make check" runs it.
+func TestClientsOfADeadPodGetAReset(t *testing.T) {
+	ctx := herald.Begin(t, world.Lab)
+	f := newFiltered(ctx, t, 239)
+	f.connect(ctx, t, asItIs)
+	f.awaitMetric(ctx, t, "up", isPositive)
+
+	must.Succeed(t, world.Kill(ctx, f.victim))
+	t.Cleanup(func() {
+		must.Succeed(t, world.PowerOn(context.Background(), f.victim))
+		must.Succeed(t, world.AwaitCalm(context.Background()))
+	})
+	reset := f.awaitClients(ctx, t).Where(patient.Connection.Reset)
+	if len(reset) != len(f.clients.Connections()) {
+		t.Errorf("want a reset for each connection: %s", f.clients.Connections())
+	}
+}
+
 func TestNoClientHangsWithoutAnAPIServer(t *testing.T) {
 	ctx := herald.Begin(t, world.Lab)
 	f := newFiltered(ctx, t, 240)
