@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# Runs end-to-end tests. e2e/suites.txt lists the suites.
+# Runs end-to-end tests, and repeats none. e2e/suites.txt lists the suites, and e2e/skips.txt the
+# tests that may skip themselves.
 #
-#   e2e.sh quick           runs one test of each capability, and repeats none
-#   e2e.sh full [SUITE...] runs all tests of these suites, or of all suites, and repeats a failed test once
+#   e2e.sh quick           runs one test of each capability
+#   e2e.sh full [SUITE...] runs all tests of these suites, or of all suites
 set -euo pipefail
 cd "$(dirname "$0")/.."
 root=$PWD
@@ -31,21 +32,24 @@ while read -r name runs directory tests; do
 	esac
 done < <(suites)
 
-summary=(--format=testname --hide-summary=skipped)
-flags=(-tags e2e -vet=off -count=1)
+flags=(-tags e2e -vet=off -count=1 -exec "$root/tools/test-binary.sh")
 if [ "$mode" = quick ]; then
 	flags+=(-timeout 20m -run "^($(xargs <<<"$quick" | tr ' ' '|'))\$")
 else
-	# The summary shows both results of a repeated test.
-	summary+=(--rerun-fails=1 --rerun-fails-max-failures=5 --rerun-fails-run-root-test)
-	flags+=(-timeout 60m -exec "$root/tools/test-binary.sh")
+	flags+=(-timeout 60m)
 fi
 
 gotestsum=$(tools/tool.sh gotestsum)
+events=$(mktemp --directory)
+trap 'rm -r "$events"' EXIT
 failed=0
 # run MODULE PARALLEL PACKAGES
-run() { [ -z "$3" ] || (cd "$1" && "$gotestsum" "${summary[@]}" --packages="$3" -- "${flags[@]}" -p "$2") || failed=1; }
+run() {
+	[ -z "$3" ] || (cd "$1" && "$gotestsum" --format=testname --hide-summary=skipped \
+		--jsonfile="$events/$2.json" --packages="$3" -- "${flags[@]}" -p "$2") || failed=1
+}
 run . 2 "$main"
 run e2e 3 "$together"
 run e2e 1 "$alone"
+go run -C tools ./e2esummary "$root/e2e/skips.txt" "$events"/*.json || failed=1
 exit $failed

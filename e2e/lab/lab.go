@@ -139,6 +139,9 @@ func Up(ctx context.Context, o Options) (*Lab, error) {
 	if err := Down(ctx, o.Name); err != nil {
 		return nil, err
 	}
+	if err := recordName(o.Name); err != nil {
+		return nil, err
+	}
 	steps.done("programs are available")
 
 	l := &Lab{Name: o.Name, nodes: nodeNames(o.Nodes, o.FarNodes), networks: o.Networks, families: o.Families, light: o.Light, stacked: o.Stacked, routedPods: o.RoutedPods, binaries: set}

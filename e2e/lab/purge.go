@@ -9,6 +9,21 @@ import (
 	"github.com/herald-lb/herald/e2e/lab/binaries"
 )
 
+// recordName adds the name of a lab to the file in HERALD_LAB_RECORD, if that is set.
+// tools/test-binary.sh removes these labs, even if the program that has started them crashes.
+func recordName(name string) error {
+	record := os.Getenv("HERALD_LAB_RECORD")
+	if record == "" {
+		return nil
+	}
+	file, err := os.OpenFile(record, os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		return err
+	}
+	_, err = file.WriteString(name + "\n")
+	return errors.Join(err, file.Close())
+}
+
 // Purge takes down all labs of this machine, and removes their files and the cache of programs.
 func Purge(ctx context.Context) error {
 	entries, err := os.ReadDir(stateRoot)

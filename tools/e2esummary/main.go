@@ -1,0 +1,46 @@
+// Command e2esummary names what a passing run of the end-to-end tests would hide: repeated attempts
+// and skipped tests. It fails if a skip has no excuse.
+//
+//	e2esummary SKIPS EVENTS...
+//
+// SKIPS is e2e/skips.txt. Each file of events has the output of "go test -json".
+package main
+
+import (
+	"fmt"
+	"log"
+	"os"
+	"os/exec"
+)
+
+func main() {
+	log.SetFlags(0)
+	if len(os.Args) < 2 {
+		log.Fatal("usage: e2esummary SKIPS EVENTS...")
+	}
+	list, err := os.ReadFile(os.Args[1])
+	if err != nil {
+		log.Fatal(err)
+	}
+	excuses, err := parseExcuses(string(list))
+	if err != nil {
+		log.Fatalf("%s: %v", os.Args[1], err)
+	}
+	var r run
+	for _, name := range os.Args[2:] {
+		events, err := os.ReadFile(name)
+		if err != nil {
+			log.Fatal(err)
+		}
+		if err := r.add(events); err != nil {
+			log.Fatalf("%s: %v", name, err)
+		}
+	}
+	text, unexcused := r.summary(excuses, succeeds)
+	fmt.Print(text)
+	if unexcused > 0 {
+		log.Fatalf("Skipped tests without an excuse in %s: %d", os.Args[1], unexcused)
+	}
+}
+
+func succeeds(command string) bool { return exec.Command("sh", "-c", command).Run() == nil }
