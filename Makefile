@@ -203,7 +203,7 @@ check-rest:
 .PHONY: test-all
 test-all: ## Run "make check" and all long suites; SUITE=NAME runs only one: fuzz, oldest, newest, or one in e2e/suites.txt (root)
 ifeq ($(SUITE),)
-	@tools/steps.sh check:38:24 fuzz:25:15 test-suites:230:210 test-oldest:6:6 test-newest:25:6
+	@tools/steps.sh --keep-going check:38:24 fuzz:25:15 test-suites:230:210 test-oldest:6:6 test-newest:25:6
 else ifeq ($(SUITE),fuzz)
 	$(MAKE) fuzz
 else ifneq ($(filter oldest newest,$(SUITE)),)
@@ -211,6 +211,11 @@ else ifneq ($(filter oldest newest,$(SUITE)),)
 else
 	$(MAKE) test-suites
 endif
+
+# The nightly run has a job for each of these. The output has the form of $GITHUB_OUTPUT.
+.PHONY: suite-names
+suite-names:
+	@awk 'BEGIN { printf "suites=[\"fuzz\", \"oldest\", \"newest\"" } !/^#/ { printf ", \"%s\"", $$1 } END { print "]" }' e2e/suites.txt
 
 # Downloads mostly wait, so they run beside the compiler.
 .PHONY: prepare
