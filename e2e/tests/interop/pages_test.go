@@ -74,7 +74,7 @@ func newCluster(t *testing.T) *lab.Lab {
 func objectsFor(t *testing.T, page string) string {
 	t.Helper()
 	objects := codeBlocks(t, "_index", "yaml")[0]
-	change := regexp.MustCompile("in the BGPPeer, replace `(\\w+: \\w+)` by `(.*?)`").FindStringSubmatch(readPage(t, page))
+	change := regexp.MustCompile("in\\s+the\\s+BGPPeer,\\s+replace\\s+`(\\w+: \\w+)`\\s+by\\s+`(.*?)`").FindStringSubmatch(readPage(t, page))
 	if change == nil {
 		return objects
 	}
