@@ -132,8 +132,9 @@ func checkContainer(t *testing.T, container corev1.Container) {
 	}
 }
 
-// Server-side apply treats a fieldRef as one value, and the API server adds apiVersion to it. If the manifest omits apiVersion, its fieldRef
-// differs from the stored one. "kubectl apply --server-side" then conflicts with an earlier "kubectl apply".
+// Server-side apply treats a fieldRef as one value, and the API server adds apiVersion to it. If
+// the manifest omits apiVersion, its fieldRef differs from the stored one.
+// "kubectl apply --server-side" then conflicts with an earlier "kubectl apply".
 func TestFieldReferencesHaveAnAPIVersion(t *testing.T) {
 	for _, pod := range pods(t) {
 		for _, variable := range pod.Containers[0].Env {
@@ -176,7 +177,8 @@ func TestTheMetricsPortHasTheSameNameAsInMetalLB(t *testing.T) {
 	}
 }
 
-// A cluster may enforce a strict Pod Security Standard by default. It then admits the speakers only if their namespace is labeled "privileged".
+// A cluster may enforce a strict Pod Security Standard by default. It then admits the speakers only
+// if their namespace is labeled "privileged".
 func TestTheNamespaceAdmitsPrivilegedPods(t *testing.T) {
 	spaces := decoded[*corev1.Namespace](t)
 	if len(spaces) != 1 || spaces[0].Name != "metallb-system" {
@@ -276,7 +278,8 @@ func decodedFrom[T runtime.Object](t *testing.T, file string) (found []T) {
 	return found
 }
 
-// manifest returns the objects in a manifest file. An unknown field is an error, as with kubectl apply --validate.
+// manifest returns the objects in a manifest file. An unknown field is an error, as with kubectl
+// apply --validate.
 func manifest(t *testing.T, file string) (objects []runtime.Object) {
 	t.Helper()
 	data, err := os.ReadFile(filepath.Join("manifests", file))

@@ -1,11 +1,14 @@
 // The controller assigns addresses to Services of type LoadBalancer.
 //
-// This package has only the flags (options.go) and the wiring (wiring.go, webhook.go). The work is done by packages below internal/controller.
+// This package has only the flags (options.go) and the wiring (wiring.go, webhook.go). The work is
+// done by packages below internal/controller.
 //
 // On every replica:
-//   - snapshot reads the cluster, parses the configuration, and publishes an immutable snapshot for all others.
+//   - snapshot reads the cluster, parses the configuration, and publishes an immutable snapshot for
+//     all others.
 //   - webhook reviews changes of the configuration.
-//   - nodefailure takes the pods of a dead node out of Services, and its addresses out of the Services that list nodes.
+//   - nodefailure takes the pods of a dead node out of Services, and its addresses out of the
+//     Services that list nodes.
 //
 // On the replica that package leader has elected:
 //   - services writes the status of Services, with the addresses that package allocator decides on.
@@ -16,7 +19,8 @@
 //
 // The Jobs of the chart run this program only for package chartvalues.
 //
-// No part writes a file. After a restart, they read all addresses from the statuses of Services and pools.
+// No part writes a file. After a restart, they read all addresses from the statuses of Services and
+// pools.
 package main
 
 import (

@@ -28,11 +28,14 @@ type options struct {
 	startup.Options
 	lease leader.Terms
 
-	// memberlistSecret names the Secret to create if it is missing. If the name is empty, no Secret is created.
+	// memberlistSecret names the Secret to create if it is missing. If the name is empty, no Secret
+	// is created.
 	memberlistSecret string
-	// deployment is the name of the controller's Deployment. MetalLB makes this Deployment the owner of the memberlist Secret.
+	// deployment is the name of the controller's Deployment. MetalLB makes this Deployment the
+	// owner of the memberlist Secret.
 	deployment string
-	// grace is how long Services keep addresses that were removed from all pools. reuseDelay is how long released addresses stay reserved.
+	// grace is how long Services keep addresses that were removed from all pools. reuseDelay is how
+	// long released addresses stay reserved.
 	grace, reuseDelay time.Duration
 	// quarantine is how long another machine must be silent before its address is assigned.
 	quarantine     time.Duration
@@ -40,7 +43,8 @@ type options struct {
 	webhook        webhookOptions
 	statusPage     bool
 	removeDeadPods bool
-	// protectAPIAddress stops the assignment of addresses while the controller cannot know the address of the API server.
+	// protectAPIAddress stops the assignment of addresses while the controller cannot know the
+	// address of the API server.
 	protectAPIAddress bool
 	passwordRole      string
 }

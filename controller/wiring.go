@@ -34,7 +34,8 @@ import (
 type wiring struct {
 	options options
 	logger  log.Logger
-	// The client of the manager writes only while this replica leads. "direct" always does, and has no cache.
+	// The client of the manager writes only while this replica leads. "direct" always does, and has
+	// no cache.
 	manager   ctrl.Manager
 	direct    client.WithWatch
 	events    *kube.Events
@@ -43,7 +44,8 @@ type wiring struct {
 	snapshots *snapshot.Source
 }
 
-// addLoops creates the control loops, connects them, and gives them to the manager. The elector runs most of them only while this replica leads.
+// addLoops creates the control loops, connects them, and gives them to the manager. The elector
+// runs most of them only while this replica leads.
 func (w *wiring) addLoops(ctx context.Context, elector *leader.Elector) error {
 	mgr, o := w.manager, w.options
 	statuses := contested.NewWriter(mgr.GetClient(), w.guard)

@@ -9,8 +9,8 @@ import (
 	"github.com/go-kit/log/level"
 )
 
-// frrMode returns the value of METALLB_BGP_TYPE if it names one of MetalLB's FRR modes. Herald accepts these values, but always uses its own
-// BGP implementation.
+// frrMode returns the value of METALLB_BGP_TYPE if it names one of MetalLB's FRR modes. Herald
+// accepts these values, but always uses its own BGP implementation.
 func frrMode() (string, error) {
 	switch t := os.Getenv("METALLB_BGP_TYPE"); t {
 	case "", "native":

@@ -1,7 +1,8 @@
 // The speaker announces the addresses of Services from the node that it runs on.
 //
-// This package has only the flags (options.go, inputs.go), each package's part of them (settings.go), and the connections between the packages (wiring.go).
-// The work is done below internal/speaker: begin with internal/speaker/rounds.
+// This package has only the flags (options.go, inputs.go), each package's part of them
+// (settings.go), and the connections between the packages (wiring.go). The work is done below
+// internal/speaker: begin with internal/speaker/rounds.
 package main
 
 import (

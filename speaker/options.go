@@ -36,19 +36,23 @@ type options struct {
 
 	node   lb.NodeName
 	gossip gossipOptions
-	// ignoreExcludeLabel lets a node announce addresses even if the node has the label exclude-from-external-load-balancers.
+	// ignoreExcludeLabel lets a node announce addresses even if the node has the label
+	// exclude-from-external-load-balancers.
 	ignoreExcludeLabel bool
 	// refresh is the interval at which each address is announced again. 0 turns the repetition off.
 	refresh    time.Duration
 	frameLimit lb.FrameLimit
-	// watchInterval is the pause between the pings that detect failed nodes. If it is 0, only gossip detects failures.
+	// watchInterval is the pause between the pings that detect failed nodes. If it is 0, only
+	// gossip detects failures.
 	watchInterval time.Duration
 	pings         liveness.Pings
 	// pauseTolerance is nil if the network cards decide.
 	pauseTolerance *time.Duration
-	// layer2DrainTime is the time for which the previous owner of an address still serves the existing clients.
+	// layer2DrainTime is the time for which the previous owner of an address still serves the
+	// existing clients.
 	layer2DrainTime time.Duration
-	// restartTime applies when a node has lost its speaker but still forwards packets. For this time, other nodes answer with that node's MAC address.
+	// restartTime applies when a node has lost its speaker but still forwards packets. For this
+	// time, other nodes answer with that node's MAC address.
 	restartTime time.Duration
 	// host is the address of the node.
 	host string
@@ -71,7 +75,8 @@ type gossipOptions struct {
 	wan           bool
 }
 
-// frrOptions are settings of MetalLB's FRR modes. They have no effect, but existing DaemonSets use them.
+// frrOptions are settings of MetalLB's FRR modes. They have no effect, but existing DaemonSets use
+// them.
 type frrOptions struct {
 	namespace         string
 	secretPassthrough bool
@@ -126,7 +131,8 @@ func parseOptions(args []string) (options, error) {
 	return o, errors.Join(o.check(), o.Complete(), o.completeInputs())
 }
 
-// setRefreshSeconds accepts the same values as MetalLB's flag. In MetalLB, 0 is the default and turns the repetition off. Here, 0 changes nothing.
+// setRefreshSeconds accepts the same values as MetalLB's flag. In MetalLB, 0 is the default and
+// turns the repetition off. Here, 0 changes nothing.
 func (o *options) setRefreshSeconds(text string) error {
 	seconds, err := strconv.ParseUint(text, 10, 31)
 	if err != nil {

@@ -53,7 +53,8 @@ type wiring struct {
 	host     *nodecheck.HostReport
 }
 
-// addSpeaker adds the parts of the speaker to the manager, and returns the engines, which outlive the manager.
+// addSpeaker adds the parts of the speaker to the manager, and returns the engines, which outlive
+// the manager.
 func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, events *kube.Events) (*engines.Engines, error) {
 	w := &wiring{mgr: mgr, logger: l, options: o, events: events, changes: rounds.NewChanges()}
 	w.run(events)
@@ -128,7 +129,8 @@ func (w *wiring) addInputs(ctx context.Context) (err error) {
 	return nil
 }
 
-// addServicesAndSigns adds the watches of Services and endpoints, and the checks that tell whether this node can follow them.
+// addServicesAndSigns adds the watches of Services and endpoints, and the checks that tell whether
+// this node can follow them.
 func (w *wiring) addServicesAndSigns() {
 	o := w.options
 	board := signs.NewBoard(w.logger, func(s fitness.Signs) { w.engines.Driver.Post(ownership.Signs(s)) })

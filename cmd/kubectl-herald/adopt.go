@@ -175,8 +175,9 @@ func fieldsOf(object any) (fields map[string]any, err error) {
 	return fields, err
 }
 
-// serviceManifest returns a manifest with which "kubectl apply" makes the change and nothing else. kubectl removes the fields that the last
-// applied manifest had and this one lacks, so this one repeats them, with their present values.
+// serviceManifest returns a manifest with which "kubectl apply" makes the change and nothing else.
+// kubectl removes the fields that the last applied manifest had and this one lacks, so this one
+// repeats them, with their present values.
 func serviceManifest(c adoption.Change) (map[string]any, error) {
 	present, err := runtime.DefaultUnstructuredConverter.ToUnstructured(c.Service)
 	if err != nil {

@@ -55,7 +55,8 @@ func TestASharingKeyStaysText(t *testing.T) {
 	}
 }
 
-// kubectl apply removes what the last manifest had and the new one lacks. The selector has been edited since the last manifest.
+// kubectl apply removes what the last manifest had and the new one lacks. The selector has been
+// edited since the last manifest.
 func TestTheManifestOfAServiceChangesNothingElse(t *testing.T) {
 	const applied = `{"apiVersion":"v1","kind":"Service","metadata":{"name":"old","labels":{"team":"a"},"annotations":{}},` +
 		`"spec":{"type":"LoadBalancer","selector":{"app":"old"},"ports":[{"port":80}]}}`

@@ -21,7 +21,8 @@ import (
 // The limits for the status of one member.
 const statusTimeout, maxStatus = 3 * time.Second, 64 << 10
 
-// withAPIMembers asks the pods that provide the address of the API server. Static pods have no credentials, so they cannot write a status.
+// withAPIMembers asks the pods that provide the address of the API server. Static pods have no
+// credentials, so they cannot write a status.
 func (a *app) withAPIMembers(ctx context.Context, r *clusterreader.Reader) error {
 	if len(r.Cluster.Objects.APIAddresses) == 0 {
 		return nil

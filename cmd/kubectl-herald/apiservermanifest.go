@@ -30,7 +30,8 @@ const imageAdvice = `"make push" pushes the speaker's image, and writes its repo
 // rke2Port is the port at which nodes join RKE2.
 const rke2Port = "9345"
 
-// secretFiles has the key that signs the tokens of service accounts, for each distribution. It is the same on all control-plane nodes.
+// secretFiles has the key that signs the tokens of service accounts, for each distribution. It is
+// the same on all control-plane nodes.
 var secretFiles = map[string]string{
 	"kubeadm": "/etc/kubernetes/pki/sa.key",
 	"k3s":     "/var/lib/rancher/k3s/server/tls/service.key",

@@ -19,7 +19,8 @@ import (
 	"github.com/herald-lb/herald/internal/process/version"
 )
 
-// statusInAnnotation stands in for the members in testdata: the annotation "status" of a pod has its answer.
+// statusInAnnotation stands in for the members in testdata: the annotation "status" of a pod has
+// its answer.
 func statusInAnnotation(_ context.Context, pod *corev1.Pod) ([]byte, error) {
 	switch status := pod.Annotations["status"]; status {
 	case "":

@@ -28,7 +28,8 @@ import (
 type app struct {
 	genericiooptions.IOStreams
 	flags *genericclioptions.ConfigFlags
-	// herald is the value of --herald-namespace. If it is empty, the plugin looks for Herald. A Reader has the result in Cluster.Namespace.
+	// herald is the value of --herald-namespace. If it is empty, the plugin looks for Herald. A
+	// Reader has the result in Cluster.Namespace.
 	herald        string
 	allNamespaces bool
 	output        string
@@ -59,7 +60,8 @@ func newApp(streams genericiooptions.IOStreams) *app {
 	}
 }
 
-// newClient returns a client without a rate limit: a command sends only a few requests, and a limit would delay them.
+// newClient returns a client without a rate limit: a command sends only a few requests, and a limit
+// would delay them.
 func newClient(flags *genericclioptions.ConfigFlags) (client.WithWatch, error) {
 	cfg, err := flags.ToRESTConfig()
 	if err != nil {
@@ -107,7 +109,8 @@ func rootCommand(a *app) *cobra.Command {
 	return root
 }
 
-// printAnswer prints the answer of a command, as text, JSON or YAML. It returns errProblem if the answer contains a problem.
+// printAnswer prints the answer of a command, as text, JSON or YAML. It returns errProblem if the
+// answer contains a problem.
 func printAnswer[T any](a *app, answer T, text func(printer, T), problem bool) error {
 	switch a.output {
 	case "json":
@@ -153,7 +156,8 @@ func diagnoseWith(ctx context.Context, r *clusterreader.Reader, steps ...readSte
 	return diagnosis.New(r.Cluster), nil
 }
 
-// read reads the configuration, the Services and the state of Herald. Each command then reads the other objects that it needs.
+// read reads the configuration, the Services and the state of Herald. Each command then reads the
+// other objects that it needs.
 func (a *app) read(ctx context.Context) (*clusterreader.Reader, error) {
 	r, err := a.readSilently(ctx)
 	if err != nil {

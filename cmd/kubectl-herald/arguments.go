@@ -37,7 +37,8 @@ func (arg argument) nameOf(kind []string) (name string, hasKind bool) {
 	return string(arg), false
 }
 
-// serviceKey returns the Service that an argument names, by its name or by an address. The Service may not exist.
+// serviceKey returns the Service that an argument names, by its name or by an address. The Service
+// may not exist.
 func (a *app) serviceKey(r *clusterreader.Reader, arg argument) (lb.ServiceKey, error) {
 	if addr, err := netip.ParseAddr(string(arg)); err == nil {
 		return serviceWith(r.Cluster, addr.Unmap())
@@ -88,7 +89,8 @@ func serviceNamed(r *clusterreader.Reader, name string) (lb.ServiceKey, error) {
 	return lb.ServiceKey{}, fmt.Errorf("several namespaces have a Service %q: %s; choose one with -n", name, lb.JoinNames(namespaces))
 }
 
-// readService reads the Service that an argument names. It also returns a Reader for the installation that handles the Service.
+// readService reads the Service that an argument names. It also returns a Reader for the
+// installation that handles the Service.
 func (a *app) readService(ctx context.Context, r *clusterreader.Reader, arg argument) (*clusterreader.Reader, *corev1.Service, error) {
 	key, err := a.serviceKey(r, arg)
 	if err != nil {
@@ -102,8 +104,8 @@ func (a *app) readService(ctx context.Context, r *clusterreader.Reader, arg argu
 	return r, &svc, err
 }
 
-// selectServices reads the cluster, and returns the Services that a list is about: the one that the arguments name, those of the namespace
-// that -n names, or all.
+// selectServices reads the cluster, and returns the Services that a list is about: the one that the
+// arguments name, those of the namespace that -n names, or all.
 func (a *app) selectServices(ctx context.Context, args []string) (*clusterreader.Reader, diagnosis.Selection, error) {
 	if len(args) == 0 {
 		r, err := a.read(ctx)

@@ -19,7 +19,8 @@ const askedNodes = 3
 // askedPorts need not be open: a refusal shows a machine, too.
 var askedPorts = []uint16{22, 80, 443}
 
-// askNetwork finds out which addresses answer this machine, in the best way that its place and its privileges allow.
+// askNetwork finds out which addresses answer this machine, in the best way that its place and its
+// privileges allow.
 func askNetwork(ctx context.Context, network netip.Prefix, nodes, addresses []netip.Addr) proposal.Answers {
 	answers, asked := askOnLink(network, addresses)
 	if asked {

@@ -10,7 +10,8 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis/proposal"
 )
 
-// askImaginaryNetwork sends nothing. Only 192.168.10.0/24 can be reached, and has a machine at 192.168.10.245.
+// askImaginaryNetwork sends nothing. Only 192.168.10.0/24 can be reached, and has a machine at
+// 192.168.10.245.
 func askImaginaryNetwork(_ context.Context, network netip.Prefix, nodes, addresses []netip.Addr) proposal.Answers {
 	return askWithTCP(nodes, addresses, func(asked []netip.Addr) []netip.Addr {
 		if network.String() != "192.168.10.0/24" {

@@ -106,7 +106,8 @@ func (m memory) Watch(context.Context, client.ObjectList, ...client.ListOption) 
 	return watch.NewFake(), nil
 }
 
-// largeCluster returns a cluster with two pools. node-7 failed half an hour ago, and one BGP session is down on every tenth node.
+// largeCluster returns a cluster with two pools. node-7 failed half an hour ago, and one BGP
+// session is down on every tenth node.
 func largeCluster(services, nodes int) client.WithWatch {
 	var (
 		nodeList     corev1.NodeList
@@ -181,7 +182,8 @@ func largeCluster(services, nodes int) client.WithWatch {
 	return out
 }
 
-// The commands "status" and "why" spend most of their time waiting for the API server. This benchmark measures the time without that wait.
+// The commands "status" and "why" spend most of their time waiting for the API server. This
+// benchmark measures the time without that wait.
 func BenchmarkLargeCluster(b *testing.B) {
 	b.Setenv("KUBECONFIG", os.DevNull)
 	c := largeCluster(10_000, 100)

@@ -30,10 +30,12 @@ type change struct {
 	reader  *clusterreader.Reader
 	server  *dryRun
 	deletes bool
-	// onlyUser means that the user has chosen a namespace with -n. kubectl then refuses objects of other namespaces.
+	// onlyUser means that the user has chosen a namespace with -n. kubectl then refuses objects of
+	// other namespaces.
 	onlyUser bool
 
-	// after is the cluster after the change. configured is true once the input has changed its configuration.
+	// after is the cluster after the change. configured is true once the input has changed its
+	// configuration.
 	after      diagnosis.Cluster
 	configured bool
 	// refusals come from the API server, and denials from the rules of the webhook.
@@ -44,9 +46,11 @@ type change struct {
 	pools []lb.PoolName
 	// applied holds the configuration objects of the input.
 	applied sets.Set[lb.ObjectRef]
-	// secrets says for each Secret of the input in Herald's namespace whether it exists after the change.
+	// secrets says for each Secret of the input in Herald's namespace whether it exists after the
+	// change.
 	secrets map[string]bool
-	// services holds the new version of each Service of the input, or nil if Herald has no such Service afterwards. "order" has their keys.
+	// services holds the new version of each Service of the input, or nil if Herald has no such
+	// Service afterwards. "order" has their keys.
 	services map[lb.ServiceKey]*diagnosis.Service
 	order    []lb.ServiceKey
 	families clusterFamilies
@@ -54,16 +58,19 @@ type change struct {
 	nodes      sets.Set[lb.NodeName]
 	namespaces sets.Set[string]
 
-	// inputSize counts the bytes of the configuration objects that were reviewed one by one, and reviewed the bytes that these reviews have parsed.
+	// inputSize counts the bytes of the configuration objects that were reviewed one by one, and
+	// reviewed the bytes that these reviews have parsed.
 	inputSize, reviewed int
 	// deferred holds the other configuration objects, which get one review together.
 	deferred map[lb.ObjectRef]json.RawMessage
 }
 
-// reviewBudget limits change.reviewed, because each review parses all earlier objects again. It is enough for about 150 small objects.
+// reviewBudget limits change.reviewed, because each review parses all earlier objects again. It is
+// enough for about 150 small objects.
 const reviewBudget = 2 << 20
 
-// maxConfiguration limits the configuration objects of the input, because some rules compare each of them with all others.
+// maxConfiguration limits the configuration objects of the input, because some rules compare each
+// of them with all others.
 const maxConfiguration = 5000
 
 // checkSize returns an error if the input has too many configuration objects.
@@ -146,8 +153,8 @@ func (c *change) dangling() (out []string) {
 	return lb.FirstWarnings(out)
 }
 
-// missingSecrets warns about the BGPPeers of the input whose Secret is missing, and about those whose Secret the input deletes. It is silent
-// about Secrets that the user may not read.
+// missingSecrets warns about the BGPPeers of the input whose Secret is missing, and about those
+// whose Secret the input deletes. It is silent about Secrets that the user may not read.
 func (c *change) missingSecrets(ctx context.Context) (out []string) {
 	for i := range c.after.Objects.Peers {
 		peer := &c.after.Objects.Peers[i]
@@ -227,7 +234,8 @@ func (c *change) set(o *unstructured.Unstructured, result outcome) error {
 	return nil
 }
 
-// keepsPassword reports whether a Secret of the input has the same password as the stored one, which is nil if it is unknown.
+// keepsPassword reports whether a Secret of the input has the same password as the stored one,
+// which is nil if it is unknown.
 func keepsPassword(stored, applied *unstructured.Unstructured) bool {
 	const key = corev1.BasicAuthPasswordKey
 	return stored != nil && secretValue(stored, key) == secretValue(applied, key)
@@ -243,8 +251,8 @@ func secretValue(secret *unstructured.Unstructured, key string) string {
 	return encoded
 }
 
-// setConfiguration runs the rules of the webhook itself. In a dry run, the webhook does not see the earlier objects of the input, so its
-// denial holds only if there are none.
+// setConfiguration runs the rules of the webhook itself. In a dry run, the webhook does not see the
+// earlier objects of the input, so its denial holds only if there are none.
 func (c *change) setConfiguration(ref lb.ObjectRef, result outcome) error {
 	if c.reviewed > reviewBudget {
 		c.deferred[ref] = result.version
@@ -357,7 +365,8 @@ func (c *change) setService(key lb.ServiceKey, version json.RawMessage, isNew bo
 	return nil
 }
 
-// complete gives a new Service placeholder cluster IPs, and assumes that it has a ready endpoint on each node.
+// complete gives a new Service placeholder cluster IPs, and assumes that it has a ready endpoint on
+// each node.
 func (c *change) complete(s *diagnosis.Service, spec corev1.ServiceSpec) {
 	if len(s.ClusterIPs) == 0 && spec.ClusterIP != corev1.ClusterIPNone {
 		s.ClusterIPs = c.families.clusterIPs(s.FamilyPolicy, spec.IPFamilies)

@@ -8,7 +8,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// completeServices completes the first argument with the LoadBalancer Services in the namespace that the user selected.
+// completeServices completes the first argument with the LoadBalancer Services in the namespace
+// that the user selected.
 func completeServices(a *app) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 		var names []string

@@ -44,7 +44,8 @@ func doctorCommand(a *app) *cobra.Command {
 	return command
 }
 
-// withLAN adds to s who answers for the addresses on a local interface. It does nothing if link is empty.
+// withLAN adds to s who answers for the addresses on a local interface. It does nothing if link is
+// empty.
 func withLAN(link string, s *doctor.Surroundings) readStep {
 	return func(ctx context.Context, r *clusterreader.Reader) (err error) {
 		if link == "" {
@@ -59,7 +60,8 @@ func withLAN(link string, s *doctor.Surroundings) readStep {
 	}
 }
 
-// askLAN sends ARP and NDP requests for all Service and node addresses in the networks of the given interface.
+// askLAN sends ARP and NDP requests for all Service and node addresses in the networks of the given
+// interface.
 func askLAN(link string, c diagnosis.Cluster) (map[netip.Addr][]string, error) {
 	networks, err := arpquery.Networks(link)
 	if err != nil {
@@ -103,7 +105,8 @@ func thisNode(c diagnosis.Cluster) lb.NodeName {
 	return ""
 }
 
-// machineAddresses returns the addresses of the machine on which the plugin runs. It returns nil if they cannot be read.
+// machineAddresses returns the addresses of the machine on which the plugin runs. It returns nil if
+// they cannot be read.
 func machineAddresses() (out []netip.Prefix) {
 	addrs, _ := net.InterfaceAddrs()
 	for _, a := range addrs {

@@ -66,7 +66,8 @@ func drainCommand(a *app) *cobra.Command {
 			if err := awaitDrained(ctx, r, node); err != nil {
 				return err
 			}
-			// The node may still serve open connections for addresses that moved away earlier. The events show when the addresses moved.
+			// The node may still serve open connections for addresses that moved away earlier. The
+			// events show when the addresses moved.
 			d, err := diagnoseWith(ctx, r, withMoveEvents)
 			if err != nil {
 				return err

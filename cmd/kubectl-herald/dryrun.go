@@ -15,8 +15,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// dryRun asks the API server what "kubectl apply" or "kubectl delete" would do with objects. It stores nothing. Only the API server knows
-// all rules of a cluster: the schemas and CEL rules of the installed CRDs, the validation of built-in kinds, and admission policies.
+// dryRun asks the API server what "kubectl apply" or "kubectl delete" would do with objects. It
+// stores nothing. Only the API server knows all rules of a cluster: the schemas and CEL rules of
+// the installed CRDs, the validation of built-in kinds, and admission policies.
 type dryRun struct {
 	client client.Client
 	now    metav1.Time
@@ -29,12 +30,15 @@ type outcome struct {
 	// version is the object as it would be stored, or nil for a deletion.
 	version json.RawMessage
 	isNew   bool
-	// stored is the object before a patch. It is nil if the object is new, or if the user may not read it.
+	// stored is the object before a patch. It is nil if the object is new, or if the user may not
+	// read it.
 	stored *unstructured.Unstructured
-	// refusal says why the cluster refuses the object. byWebhook means that Herald's webhook refuses it, after it has passed the schema.
+	// refusal says why the cluster refuses the object. byWebhook means that Herald's webhook
+	// refuses it, after it has passed the schema.
 	refusal   error
 	byWebhook bool
-	// unchecked means that the user may not change the object, so that the API server has not validated it.
+	// unchecked means that the user may not change the object, so that the API server has not
+	// validated it.
 	unchecked bool
 }
 
@@ -90,7 +94,8 @@ func (d *dryRun) create(ctx context.Context, o *unstructured.Unstructured) (outc
 	}
 	err = d.client.Create(ctx, o.DeepCopy())
 	if apierrors.IsNotFound(err) && d.namespaces[o.GetNamespace()] {
-		// A dry run does not create the Namespace. Another namespace has other policies, but the same schemas.
+		// A dry run does not create the Namespace. Another namespace has other policies, but the
+		// same schemas.
 		o.SetNamespace(metav1.NamespaceDefault)
 		if err = d.client.Create(ctx, o); apierrors.IsForbidden(err) && !deniedByRBAC.MatchString(err.Error()) {
 			err = nil
@@ -107,15 +112,18 @@ func (d *dryRun) patch(ctx context.Context, stored, o *unstructured.Unstructured
 	return d.classify(outcome{version: version, stored: stored}, d.client.Patch(ctx, stored.DeepCopy(), patch))
 }
 
-// RBAC, admission plugins and webhooks all answer with the status Forbidden. Only the message tells them apart.
+// RBAC, admission plugins and webhooks all answer with the status Forbidden. Only the message tells
+// them apart.
 var (
 	deniedByRBAC    = regexp.MustCompile(`cannot (create|patch) resource`)
 	deniedByWebhook = regexp.MustCompile(`admission webhook "\w+\.metallb\.io" denied the request`)
-	// echoedObject matches the whole object, which the API server repeats when it refuses a patch for an unknown field.
+	// echoedObject matches the whole object, which the API server repeats when it refuses a patch
+	// for an unknown field.
 	echoedObject = regexp.MustCompile(`(?s)^.*is invalid: patch: Invalid value: ".*": (strict decoding error)`)
 )
 
-// classify adds the answer of the API server to an outcome. It returns an error only if there is no answer.
+// classify adds the answer of the API server to an outcome. It returns an error only if there is no
+// answer.
 func (d *dryRun) classify(out outcome, answer error) (outcome, error) {
 	_, answered := errors.AsType[*apierrors.StatusError](answer)
 	switch {
@@ -134,7 +142,8 @@ func (d *dryRun) classify(out outcome, answer error) (outcome, error) {
 	return out, nil
 }
 
-// checkFields finds unknown fields and wrong types without the API server, in the kinds that Herald knows.
+// checkFields finds unknown fields and wrong types without the API server, in the kinds that Herald
+// knows.
 func (d *dryRun) checkFields(version json.RawMessage) error {
 	_, _, err := serializer.NewCodecFactory(d.client.Scheme(), serializer.EnableStrict).UniversalDeserializer().Decode(version, nil, nil)
 	if runtime.IsNotRegisteredError(err) {

@@ -26,7 +26,8 @@ const stdinName = "STDIN"
 // maxInput limits the bytes of all files, pipes and URLs together.
 const maxInput = 16 << 20
 
-// readFiles reads objects with the code of "kubectl apply". The warnings name the parts of the files that this code drops silently.
+// readFiles reads objects with the code of "kubectl apply". The warnings name the parts of the
+// files that this code drops silently.
 func readFiles(ctx context.Context, files resource.FilenameOptions, stdin io.Reader) (objects []*unstructured.Unstructured, warnings []string, err error) {
 	builder := resource.NewLocalBuilder().Unstructured().Flatten()
 	in := input{stdin: stdin, recursive: files.Recursive}
@@ -67,7 +68,8 @@ func readFiles(ctx context.Context, files resource.FilenameOptions, stdin io.Rea
 
 var errNoObjects = errors.New("no objects in the input")
 
-// shorten cuts the middle out of a long error. Decoders and the API server repeat whole objects in theirs.
+// shorten cuts the middle out of a long error. Decoders and the API server repeat whole objects in
+// theirs.
 func shorten(err error) error {
 	const head, tail = 700, 300
 	text := []rune(err.Error())
@@ -174,12 +176,14 @@ func (in *input) read(name string, from io.Reader) error {
 	return nil
 }
 
-// transformBOM decodes a text by its byte order mark, as kubectl does for files. Pipes of Windows PowerShell can carry UTF-16.
+// transformBOM decodes a text by its byte order mark, as kubectl does for files. Pipes of Windows
+// PowerShell can carry UTF-16.
 func transformBOM(text []byte) io.Reader {
 	return transform.NewReader(bytes.NewReader(text), unicode.BOMOverride(unicode.UTF8.NewDecoder()))
 }
 
-// duplicateKeys warns about keys that appear twice in a map. kubectl sends only the last value, so the API server cannot notice the mistake.
+// duplicateKeys warns about keys that appear twice in a map. kubectl sends only the last value, so
+// the API server cannot notice the mistake.
 func duplicateKeys(source string, text []byte) (warnings []string) {
 	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	for {
@@ -193,8 +197,8 @@ func duplicateKeys(source string, text []byte) (warnings []string) {
 	}
 }
 
-// firstDuplicate describes a key that appears twice in a map, or returns "". The decoder's own check compares all pairs of keys, which takes
-// seconds for a large map.
+// firstDuplicate describes a key that appears twice in a map, or returns "". The decoder's own
+// check compares all pairs of keys, which takes seconds for a large map.
 func firstDuplicate(n *yaml.Node) string {
 	if n.Kind == yaml.MappingNode {
 		lines := map[string]int{}

@@ -12,7 +12,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// explainForeign says what replaces an object of another load balancer. It returns "" for all other objects.
+// explainForeign says what replaces an object of another load balancer. It returns "" for all other
+// objects.
 func explainForeign(o *unstructured.Unstructured) string {
 	spec, _ := o.Object["spec"].(map[string]any)
 	switch o.GroupVersionKind().GroupKind() {
@@ -71,7 +72,8 @@ func pureLBRanges(group map[string]any) (out []string) {
 	return out
 }
 
-// kubeVIPRanges reads the keys cidr-… and range-…. Other programs may have such keys, too, so the ConfigMap needs kube-vip's name or a global key.
+// kubeVIPRanges reads the keys cidr-… and range-…. Other programs may have such keys, too, so the
+// ConfigMap needs kube-vip's name or a global key.
 func kubeVIPRanges(o *unstructured.Unstructured) (out []string) {
 	data, _ := o.Object["data"].(map[string]any)
 	hasName := strings.ReplaceAll(o.GetName(), "-", "") == "kubevip"

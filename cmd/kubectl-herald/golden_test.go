@@ -40,24 +40,28 @@ import (
 
 var update = flag.Bool("update", false, "write the output of the commands to testdata/*.txt")
 
-// testdata/cluster.yaml describes a healthy cluster; the test adds the real CRD of IPAddressPools. Every other YAML file contains changes to that
-// cluster: changed fields, new objects, and deleted objects (a deletionTimestamp, and no finalizer). Comments in the file limit what the user can read:
+// testdata/cluster.yaml describes a healthy cluster; the test adds the real CRD of IPAddressPools.
+// Every other YAML file contains changes to that cluster: changed fields, new objects, and deleted
+// objects (a deletionTimestamp, and no finalizer). Comments in the file limit what the user can read:
 //
 //	# forbidden: Pod Node
 //	# missing: BGPSessionState
 //	# readonly:
 //	# unreachable: dial tcp 192.0.2.1:6443: connect: connection refused
 //
-// A comment such as "# denied: nodes secrets" lists resources that Herald's service accounts may not use. "# unconfined: speaker" removes
-// the admission policy of a component. With "# no-rbac:", everybody may do everything.
+// A comment such as "# denied: nodes secrets" lists resources that Herald's service accounts may
+// not use. "# unconfined: speaker" removes the admission policy of a component. With "# no-rbac:",
+// everybody may do everything.
 //
-// By default, the webhook refuses invalid objects.
-// With "# webhook: failed calling webhook", the API server returns that error instead. With an empty "# webhook:", it accepts invalid objects.
+// By default, the webhook refuses invalid objects. With "# webhook: failed calling webhook", the
+// API server returns that error instead. With an empty "# webhook:", it accepts invalid objects.
 //
-// For each YAML file, a text file of the same name contains commands and their output in the changed cluster. To add a command, write the command
-// line without output, and run the test with -update. Only doctor.txt has the checks of doctor that pass.
+// For each YAML file, a text file of the same name contains commands and their output in the
+// changed cluster. To add a command, write the command line without output, and run the test with
+// -update. Only doctor.txt has the checks of doctor that pass.
 //
-// The tests in e2e/tests/plugin check the output in a real cluster. Use this test for cases that would take minutes in a real cluster, or cannot be set up there.
+// The tests in e2e/tests/plugin check the output in a real cluster. Use this test for cases that
+// would take minutes in a real cluster, or cannot be set up there.
 func TestCommands(t *testing.T) {
 	t.Setenv("KUBECONFIG", os.DevNull)
 	files, err := filepath.Glob("testdata/*.txt")
@@ -165,7 +169,8 @@ func session(t testing.TB, c client.WithWatch, text string) string {
 	return out.String()
 }
 
-// newWorld returns a fake API server with the objects of a healthy cluster and the given changes to these objects.
+// newWorld returns a fake API server with the objects of a healthy cluster and the given changes to
+// these objects.
 func newWorld(t testing.TB, healthy, changes string) client.WithWatch {
 	t.Helper()
 	scheme := kube.Scheme()
@@ -258,7 +263,8 @@ func answerForbiddenRequest(ctx context.Context, changes, component, refusal str
 	return errors.New("ValidatingAdmissionPolicy denied request: " + refusal)
 }
 
-// answerDryRun accepts each object of "plan", unless the user may only read. e2e/tests/plugin has the cases that need a real API server.
+// answerDryRun accepts each object of "plan", unless the user may only read. e2e/tests/plugin has
+// the cases that need a real API server.
 func answerDryRun(changes, verb string) error {
 	if _, readOnly := commented(changes)["readonly"]; readOnly {
 		return apierrors.NewForbidden(schema.GroupResource{}, "", fmt.Errorf(`User "viewer" cannot %s resource`, verb))
@@ -266,7 +272,8 @@ func answerDryRun(changes, verb string) error {
 	return nil
 }
 
-// answerReview simulates the API server's response when a client creates a SubjectAccessReview or an invalid object.
+// answerReview simulates the API server's response when a client creates a SubjectAccessReview or
+// an invalid object.
 func answerReview(changes string, o client.Object) error {
 	if review, ok := o.(*authorizationv1.SubjectAccessReview); ok {
 		_, withoutRBAC := commented(changes)["no-rbac"]
@@ -286,7 +293,8 @@ func answerReview(changes string, o client.Object) error {
 
 var limit = regexp.MustCompile(`(?m)^# (forbidden|missing|unreachable|denied|webhook|readonly|unconfined|no-rbac):(.*)$`)
 
-// commented parses comments such as "# forbidden: Pod Node". It maps the keyword of each comment to the words after the colon.
+// commented parses comments such as "# forbidden: Pod Node". It maps the keyword of each comment to
+// the words after the colon.
 func commented(changes string) map[string][]string {
 	out := map[string][]string{}
 	for _, match := range limit.FindAllStringSubmatch(changes, -1) {
@@ -295,7 +303,8 @@ func commented(changes string) map[string][]string {
 	return out
 }
 
-// limits returns a function that decides whether a List call fails, and with which error. The comments in the YAML file specify the failures.
+// limits returns a function that decides whether a List call fails, and with which error. The
+// comments in the YAML file specify the failures.
 func limits(changes string) func(client.ObjectList, []client.ListOption) error {
 	kinds := commented(changes)
 	return func(list client.ObjectList, options []client.ListOption) error {

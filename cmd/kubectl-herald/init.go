@@ -105,8 +105,8 @@ func presentObjects(ctx context.Context, a *app, refs []lb.ObjectRef) (out []map
 	return out, nil
 }
 
-// neutralManifest returns a manifest with which "kubectl apply" keeps all settings. If kubectl has applied the object before, the manifest has the same
-// fields as then, with their present values.
+// neutralManifest returns a manifest with which "kubectl apply" keeps all settings. If kubectl has
+// applied the object before, the manifest has the same fields as then, with their present values.
 func neutralManifest(stored *unstructured.Unstructured) map[string]any {
 	manifest := unstructured.Unstructured{Object: map[string]any{}}
 	if spec := stored.Object["spec"]; spec != nil {
@@ -156,7 +156,8 @@ func (o initOptions) wishOf(ctx context.Context, a *app) (proposal.Wish, error) 
 	return wish, nil
 }
 
-// awaitSpeakers reads the cluster until all speakers have reported their networks, or until the time is over.
+// awaitSpeakers reads the cluster until all speakers have reported their networks, or until the
+// time is over.
 func awaitSpeakers(ctx context.Context, a *app, limit time.Duration) (*diagnosis.Diagnosis, error) {
 	end := time.Now().Add(limit)
 	for first := true; ; first = false {

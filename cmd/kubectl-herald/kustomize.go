@@ -11,7 +11,8 @@ import (
 	"sigs.k8s.io/kustomize/kyaml/filesys"
 )
 
-// kustomize compares each key of a map with all others, and each object with all others. Above these numbers, it takes minutes.
+// kustomize compares each key of a map with all others, and each object with all others. Above
+// these numbers, it takes minutes.
 const (
 	maxKustomizeKeys    = 10_000
 	maxKustomizeObjects = 5000
@@ -38,7 +39,8 @@ type limitedFiles struct {
 	filesys.FileSystem
 	input     input
 	documents int
-	// exceeded is the first refusal. kustomize hides it behind its other attempts to read the same path.
+	// exceeded is the first refusal. kustomize hides it behind its other attempts to read the same
+	// path.
 	exceeded error
 }
 

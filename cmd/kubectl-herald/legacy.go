@@ -15,7 +15,8 @@ const (
 	legacyAdvice   = "Write an IPAddressPool for the addresses, and an L2Advertisement or a BGPAdvertisement to announce them"
 )
 
-// explainLegacy says what replaces an object of MetalLB that Herald does not read. It returns "" for all other objects.
+// explainLegacy says what replaces an object of MetalLB that Herald does not read. It returns ""
+// for all other objects.
 func explainLegacy(o *unstructured.Unstructured) string {
 	switch o.GroupVersionKind().GroupKind() {
 	case schema.GroupKind{Kind: "ConfigMap"}:

@@ -1,5 +1,6 @@
-// kubectl-herald is the plugin "kubectl herald". It answers an operator's questions about Herald. It uses the kubeconfig and the
-// permissions of the user. Package diagnosis computes the answers; this package reads the objects and prints the answers.
+// kubectl-herald is the plugin "kubectl herald". It answers an operator's questions about Herald.
+// It uses the kubeconfig and the permissions of the user. Package diagnosis computes the answers;
+// this package reads the objects and prints the answers.
 package main
 
 import (

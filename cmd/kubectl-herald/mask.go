@@ -15,13 +15,15 @@ type mask map[netip.Addr]int
 // possibleAddress matches all IPv4 and IPv6 addresses, but also times such as 10:00:00.
 var possibleAddress = regexp.MustCompile(`[0-9]+\.[0-9]+\.[0-9]+\.[0-9]+|[0-9a-fA-F]*:[0-9a-fA-F:]*:[0-9a-fA-F]*(\.[0-9]+\.[0-9]+\.[0-9]+)?`)
 
-// maxParts is the maximum number of colon-separated parts in an address. "::2:3:4:5:6:7:8" has nine parts, of which two are empty.
+// maxParts is the maximum number of colon-separated parts in an address. "::2:3:4:5:6:7:8" has nine
+// parts, of which two are empty.
 const maxParts = 9
 
 func (m mask) text(text string) string { return possibleAddress.ReplaceAllStringFunc(text, m.match) }
 
-// match replaces the addresses in a string that possibleAddress matched. Colons may join an address to other text, as in "fd00::1: no answer" or
-// "2001:db8:0:1:2:3:4:5:179". So the function splits the string at its colons and tries to parse each run of parts, the longest first.
+// match replaces the addresses in a string that possibleAddress matched. Colons may join an address
+// to other text, as in "fd00::1: no answer" or "2001:db8:0:1:2:3:4:5:179". So the function splits
+// the string at its colons and tries to parse each run of parts, the longest first.
 func (m mask) match(match string) string {
 	parts := strings.Split(match, ":")
 	var out []string

@@ -40,7 +40,8 @@ func readerFor(c client.WithWatch, herald, user string, all []diagnosis.Installa
 	return r
 }
 
-// noteInstallations tells the user if the answer may be about the wrong namespace. It leaves the standard output to the answer.
+// noteInstallations tells the user if the answer may be about the wrong namespace. It leaves the
+// standard output to the answer.
 func (a *app) noteInstallations(c diagnosis.Cluster) {
 	a.notInstalled = c.NotInstalled()
 	var names []string
@@ -64,8 +65,8 @@ func (a *app) failWithoutHerald(*cobra.Command, []string) error {
 	return errProblem
 }
 
-// readForClass returns a Reader for the installation that handles a loadBalancerClass. It returns r if the user has chosen the installation,
-// or if no other one handles the class.
+// readForClass returns a Reader for the installation that handles a loadBalancerClass. It returns r
+// if the user has chosen the installation, or if no other one handles the class.
 func (a *app) readForClass(ctx context.Context, r *clusterreader.Reader, class string) (*clusterreader.Reader, error) {
 	all := r.Cluster.Installations
 	i := slices.IndexFunc(all, func(i diagnosis.Installation) bool { return i.Class == class })
@@ -83,7 +84,8 @@ func (a *app) userNamespace() (string, error) {
 	return namespace, err
 }
 
-// onlyNamespace returns the namespace to which -n limits a list, or "". As in kubectl, -A takes precedence.
+// onlyNamespace returns the namespace to which -n limits a list, or "". As in kubectl, -A takes
+// precedence.
 func (a *app) onlyNamespace() string {
 	if a.allNamespaces {
 		return ""

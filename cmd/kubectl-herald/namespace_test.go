@@ -15,8 +15,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 )
 
-// chartInNetworking returns the healthy cluster, with Herald's chart under another name in the namespace "networking". An ingress controller
-// runs there, too.
+// chartInNetworking returns the healthy cluster, with Herald's chart under another name in the
+// namespace "networking". An ingress controller runs there, too.
 func chartInNetworking(t *testing.T) client.WithWatch {
 	t.Helper()
 	t.Setenv("KUBECONFIG", os.DevNull)

@@ -13,8 +13,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// applyPatch returns the patch that "kubectl apply" sends for a stored object, and the patched object. Like kubectl, it merges
-// the lists of built-in kinds by key, and replaces the lists of custom resources.
+// applyPatch returns the patch that "kubectl apply" sends for a stored object, and the patched
+// object. Like kubectl, it merges the lists of built-in kinds by key, and replaces the lists of
+// custom resources.
 func applyPatch(stored, o *unstructured.Unstructured) (client.Patch, json.RawMessage, error) {
 	current, err := stored.MarshalJSON()
 	if err != nil {
@@ -48,7 +49,8 @@ func strategicPatch(last, applied, current []byte, kind any) (client.Patch, json
 	return client.RawPatch(types.StrategicMergePatchType, patch), patched, err
 }
 
-// lastApplied returns what kubectl applied last, or nil. It omits the status, or the patch would remove the stored status.
+// lastApplied returns what kubectl applied last, or nil. It omits the status, or the patch would
+// remove the stored status.
 func lastApplied(stored *unstructured.Unstructured) []byte {
 	var last unstructured.Unstructured
 	if last.UnmarshalJSON([]byte(stored.GetAnnotations()[corev1.LastAppliedConfigAnnotation])) != nil {

@@ -52,8 +52,8 @@ func (r podReader) log(ctx context.Context, pod *corev1.Pod, options corev1.PodL
 	return string(text), err
 }
 
-// metrics reads the metrics of a pod of Herald through a forwarded port. The request uses a token of the pod's service account, never
-// the credentials of the user.
+// metrics reads the metrics of a pod of Herald through a forwarded port. The request uses a token
+// of the pod's service account, never the credentials of the user.
 func (r podReader) metrics(ctx context.Context, pod *corev1.Pod) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, metricsTimeout)
 	defer cancel()
@@ -105,7 +105,8 @@ func (r podReader) forwardsIn(namespace string) connect.Pods {
 	}
 }
 
-// forward forwards a free port of this machine to a port of a pod until ctx ends. It returns the local port.
+// forward forwards a free port of this machine to a port of a pod until ctx ends. It returns the
+// local port.
 func (r podReader) forward(ctx context.Context, pod *corev1.Pod, port int32) (uint16, error) {
 	dialer, err := r.forwardsIn(pod.Namespace)(pod.Name)
 	if err != nil {
@@ -131,8 +132,8 @@ func (r podReader) forward(ctx context.Context, pod *corev1.Pod, port int32) (ui
 	return ports[0].Local, nil
 }
 
-// getMetrics does not verify the self-signed certificate of the pod. The API server and the kubelet have already authenticated
-// the forwarded connection.
+// getMetrics does not verify the self-signed certificate of the pod. The API server and the kubelet
+// have already authenticated the forwarded connection.
 func getMetrics(ctx context.Context, port uint16, token string) (string, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, fmt.Sprintf("https://127.0.0.1:%d/metrics", port), http.NoBody)
 	if err != nil {

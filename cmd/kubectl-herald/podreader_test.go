@@ -18,7 +18,8 @@ import (
 	"k8s.io/streaming/pkg/httpstream/spdy"
 )
 
-// The pod accepts only a token of its own service account. The API server forwards connections to the pod.
+// The pod accepts only a token of its own service account. The API server forwards connections to
+// the pod.
 func TestReportReadsMetricsWithATokenOfThePod(t *testing.T) {
 	t.Setenv("KUBECONFIG", os.DevNull)
 	pod := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

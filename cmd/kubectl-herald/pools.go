@@ -118,7 +118,8 @@ func printPools(p printer, all diagnosis.Pools) {
 	p.unreadable(all.Unreadable)
 }
 
-// printSources shows where pools get their addresses from, and the ports that Services have on the addresses of nodes.
+// printSources shows where pools get their addresses from, and the ports that Services have on the
+// addresses of nodes.
 func printSources(p printer, all []diagnosis.Pool) {
 	var sources, ports [][]string
 	for _, pool := range all {

@@ -57,7 +57,8 @@ func reportCommand(a *app) *cobra.Command {
 // reportFile is a file in the archive.
 type reportFile struct{ name, content string }
 
-// reportFiles returns the answers of other commands, the objects that these answers are based on, the logs and the metrics.
+// reportFiles returns the answers of other commands, the objects that these answers are based on,
+// the logs and the metrics.
 func reportFiles(ctx context.Context, a *app) ([]reportFile, error) {
 	r, err := a.read(ctx)
 	if err != nil {
@@ -130,8 +131,9 @@ func reportObjects(ctx context.Context, r *clusterreader.Reader) ([]reportFile, 
 	return files, nil
 }
 
-// encodeWithoutSecrets returns a list as YAML, without BGP passwords and without the environment variables of pods. It also removes managedFields,
-// the last-applied-configuration annotation (which may contain a password), and the label metallb.io/peer. That label holds a router's
+// encodeWithoutSecrets returns a list as YAML, without BGP passwords and without the environment
+// variables of pods. It also removes managedFields, the last-applied-configuration annotation
+// (which may contain a password), and the label metallb.io/peer. That label holds a router's
 // address with dashes instead of colons, so --mask-addresses would not recognize the address.
 func encodeWithoutSecrets(list client.ObjectList) (string, error) {
 	if peers, ok := list.(*v1beta2.BGPPeerList); ok {
@@ -179,8 +181,8 @@ func encodeWithoutSecrets(list client.ObjectList) (string, error) {
 // maxLog limits the number of lines of each log in the report. That many lines are a few megabytes.
 const maxLog = 20_000
 
-// podLogs returns the end of a pod's current logs, and of its logs from before the last restart. If a log cannot be read, its
-// file contains the reason.
+// podLogs returns the end of a pod's current logs, and of its logs from before the last restart. If
+// a log cannot be read, its file contains the reason.
 func podLogs(ctx context.Context, a *app, pod *corev1.Pod) []reportFile {
 	var files []reportFile
 	for _, status := range pod.Status.ContainerStatuses {

@@ -68,7 +68,8 @@ func TestReportHasTheEndOfALongLog(t *testing.T) {
 	}
 }
 
-// readAsKubelet returns the requested part of a log. Like the kubelet, it applies TailLines first, and then LimitBytes.
+// readAsKubelet returns the requested part of a log. Like the kubelet, it applies TailLines first,
+// and then LimitBytes.
 func readAsKubelet(log string, o corev1.PodLogOptions) string {
 	if o.TailLines != nil {
 		lines := strings.SplitAfter(log, "\n")

@@ -26,7 +26,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// webhookNames returns the names of the ValidatingWebhookConfiguration and of its Service. Only a kustomization changes them.
+// webhookNames returns the names of the ValidatingWebhookConfiguration and of its Service. Only a
+// kustomization changes them.
 func webhookNames(c diagnosis.Cluster) (configuration, service string) {
 	var names map[string]string
 	if pod := c.PodOf("controller"); pod != nil {
@@ -43,7 +44,8 @@ func withSurroundings(s *doctor.Surroundings) readStep {
 	}
 }
 
-// readSurroundings reads the objects that the command "doctor" checks. If the user may not read an object, its field in the result stays nil.
+// readSurroundings reads the objects that the command "doctor" checks. If the user may not read an
+// object, its field in the result stays nil.
 func readSurroundings(ctx context.Context, r *clusterreader.Reader) (doctor.Surroundings, error) {
 	var (
 		out       doctor.Surroundings
@@ -96,8 +98,8 @@ func readSurroundings(ctx context.Context, r *clusterreader.Reader) (doctor.Surr
 	return out, err
 }
 
-// tryInvalidPool tests the webhook: it creates an invalid pool as a dry run. It returns the API server's error, or "" if the pool was
-// accepted. It returns nil if the user may not create pools.
+// tryInvalidPool tests the webhook: it creates an invalid pool as a dry run. It returns the API
+// server's error, or "" if the pool was accepted. It returns nil if the user may not create pools.
 func tryInvalidPool(ctx context.Context, r *clusterreader.Reader) *string {
 	pool := &v1beta1.IPAddressPool{ObjectMeta: metav1.ObjectMeta{Namespace: r.Cluster.Namespace, Name: "test-of-kubectl-herald"}}
 	pool.Spec.Addresses = []string{"192.0.2.9-192.0.2.1"} // the CRD accepts a reversed range, so only the webhook can refuse it
@@ -111,8 +113,8 @@ func tryInvalidPool(ctx context.Context, r *clusterreader.Reader) *string {
 	return &refusal
 }
 
-// permission is an RBAC permission that a component of Herald needs. The roles of MetalLB and of older Herald versions lack some permissions.
-// An empty namespace stands for that of Herald.
+// permission is an RBAC permission that a component of Herald needs. The roles of MetalLB and of
+// older Herald versions lack some permissions. An empty namespace stands for that of Herald.
 type permission struct{ component, verb, group, resource, subresource, name, namespace string }
 
 func (p permission) String() string {
@@ -136,7 +138,8 @@ var permissions = []permission{
 	{"speaker", "create", v1beta1.GroupVersion.Group, "bgpsessionstates", "", "", ""},
 }
 
-// permissionsFor returns the permissions that Herald needs in a cluster. It adds a permission for each password Secret of a BGPPeer.
+// permissionsFor returns the permissions that Herald needs in a cluster. It adds a permission for
+// each password Secret of a BGPPeer.
 func permissionsFor(c diagnosis.Cluster) []permission {
 	out := slices.Clone(permissions)
 	if c.ProtectsAPIAddress() {
@@ -152,8 +155,8 @@ func permissionsFor(c diagnosis.Cluster) []permission {
 	return out
 }
 
-// deniedPermissions returns the permissions that the service accounts of Herald's pods lack. It returns nil if the user may not
-// create SubjectAccessReviews.
+// deniedPermissions returns the permissions that the service accounts of Herald's pods lack. It
+// returns nil if the user may not create SubjectAccessReviews.
 func deniedPermissions(ctx context.Context, r *clusterreader.Reader) ([]string, error) {
 	denied := []string{}
 	for _, p := range permissionsFor(r.Cluster) {

@@ -16,7 +16,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// openTerminal returns a pseudoterminal and a reader for its output: https://man7.org/linux/man-pages/man7/pty.7.html
+// openTerminal returns a pseudoterminal and a reader for its output:
+// https://man7.org/linux/man-pages/man7/pty.7.html
 func openTerminal(t *testing.T) (terminal *os.File, screen *bufio.Reader) {
 	t.Helper()
 	main, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
@@ -71,7 +72,8 @@ func TestOnlyTerminalsShowColors(t *testing.T) {
 	}
 }
 
-// Other users of the machine can read the command line of the browser. The URL on that command line must therefore be a one-time URL.
+// Other users of the machine can read the command line of the browser. The URL on that command line
+// must therefore be a one-time URL.
 func TestThePageOpensInTheBrowser(t *testing.T) {
 	bin := t.TempDir()
 	opened := filepath.Join(bin, "opened")

@@ -58,7 +58,8 @@ func serve(ctx context.Context, listener net.Listener, handler http.Handler) err
 	return nil
 }
 
-// openBrowser opens a URL in the browser, if there is a browser. The user can also open the printed URL.
+// openBrowser opens a URL in the browser, if there is a browser. The user can also open the printed
+// URL.
 func openBrowser(url string) {
 	line := []string{"setsid", "xdg-open", url} // in its own session, so that Ctrl-C does not end the browser
 	switch runtime.GOOS {
@@ -74,11 +75,13 @@ func openBrowser(url string) {
 	go func() { _ = exec.Command(line[0], line[1:]...).Run() }()
 }
 
-// ui serves the status pages to the user. Other users of this machine can also connect to the port, so the URL path contains a secret.
+// ui serves the status pages to the user. Other users of this machine can also connect to the port,
+// so the URL path contains a secret.
 type ui struct {
 	host, path string
-	// link is a one-time URL that redirects to the secret path. Other users can see the link in the browser's command line.
-	// A second use means that the link may have been stolen, so the server refuses all further requests.
+	// link is a one-time URL that redirects to the secret path. Other users can see the link in the
+	// browser's command line. A second use means that the link may have been stolen, so the server
+	// refuses all further requests.
 	link  string
 	used  atomic.Int32
 	pages *statuspage.Server
@@ -95,7 +98,8 @@ func newUI(ctx context.Context, a *app, host string) (*ui, error) {
 	return &ui{host: host, path: "/" + rand.Text() + "/", link: "/" + rand.Text(), pages: pages}, nil
 }
 
-// ServeHTTP checks the Host header to prevent DNS rebinding: a website whose name resolves to 127.0.0.1 must not read the pages.
+// ServeHTTP checks the Host header to prevent DNS rebinding: a website whose name resolves to
+// 127.0.0.1 must not read the pages.
 func (u *ui) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Host != u.host {
 		http.Error(w, "wrong host name: open the link that kubectl herald ui has printed", http.StatusForbidden)

@@ -133,7 +133,8 @@ func TestPagesShowTheState(t *testing.T) {
 	}
 }
 
-// With --status-page, the controller serves the same pages to several users, so concurrent requests must be safe.
+// With --status-page, the controller serves the same pages to several users, so concurrent requests
+// must be safe.
 func TestPagesServeConcurrentRequests(t *testing.T) {
 	u := changedUI(t, "")
 	var browsers sync.WaitGroup

@@ -5,7 +5,8 @@ import (
 	"net/netip"
 )
 
-// The address plan. All labs use the same addresses: a lab is connected neither to other labs nor to the machine's network.
+// The address plan. All labs use the same addresses: a lab is connected neither to other labs nor
+// to the machine's network.
 //
 //	192.168.10.0/24, fd00:10::/64    the LAN: router .1, control plane .2, router2 .3, client .5, nodes from .11
 //	192.168.20.0/24, fd00:20::/64    behind router: far .2, nodes from .111
@@ -15,7 +16,8 @@ import (
 //	10.244.N.0/24, fd00:244:0:N::/64 the pods of node N
 //	10.96.0.0/16, fd00:96::/112      cluster IPs of Services
 //
-// In each network with nodes, the addresses .200 to .250 are free for pools, for example fd00:10::200 to fd00:10::250.
+// In each network with nodes, the addresses .200 to .250 are free for pools, for example
+// fd00:10::200 to fd00:10::250.
 const (
 	PodsV4 = "10.244.0.0/16"
 	PodsV6 = "fd00:244::/48"
@@ -49,8 +51,8 @@ func podRangesOf(host Host) (v4, v6 netip.Prefix) {
 // AddressesOf returns the addresses of a host's eth0.
 func AddressesOf(host Host) Addresses { return Home(host).AddressesOf(host) }
 
-// IsAddressOf reports whether an address is on eth0 of a node, or in its pod range. Source NAT on the node chooses such an address: towards pods,
-// that of the tunnel or of the bridge.
+// IsAddressOf reports whether an address is on eth0 of a node, or in its pod range. Source NAT on
+// the node chooses such an address: towards pods, that of the tunnel or of the bridge.
 func IsAddressOf(node Host, address netip.Addr) bool {
 	own := AddressesOf(node)
 	v4, v6 := podRangesOf(node)
@@ -73,7 +75,8 @@ func numberOf(host Host) int {
 	return 10 + n
 }
 
-// firstServiceAddresses returns the cluster IPs of the Service "kubernetes". They are the first addresses of their ranges.
+// firstServiceAddresses returns the cluster IPs of the Service "kubernetes". They are the first
+// addresses of their ranges.
 func firstServiceAddresses() Addresses {
 	return Addresses{
 		V4: netip.MustParsePrefix(ServicesV4).Addr().Next(),

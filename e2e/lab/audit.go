@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// AuditLog returns the file in which the API server records the requests of the users in Options.Audit. Each line is an Event of audit.k8s.io/v1.
+// AuditLog returns the file in which the API server records the requests of the users in
+// Options.Audit. Each line is an Event of audit.k8s.io/v1.
 func (l *Lab) AuditLog() string { return l.log("audit") }
 
 func (l *Lab) auditPolicy() string { return l.pki("audit-policy.yaml") }
@@ -23,7 +24,8 @@ rules: [{level: Metadata, users: ["%s"]}]
 	return os.WriteFile(l.auditPolicy(), fmt.Appendf(nil, policy, strings.Join(users, `", "`)), 0o644)
 }
 
-// auditArgs returns arguments for the API server. The size limit is in megabytes, and so high that the log is never rotated.
+// auditArgs returns arguments for the API server. The size limit is in megabytes, and so high that
+// the log is never rotated.
 func (l *Lab) auditArgs() []string {
 	if _, err := os.Stat(l.auditPolicy()); err != nil {
 		return nil

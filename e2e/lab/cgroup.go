@@ -19,7 +19,8 @@ type hierarchy struct {
 	unified bool   // cgroup v2
 }
 
-// hierarchies returns the hierarchies of this process. On a hybrid machine, where v2 has no controllers, it returns v1 only.
+// hierarchies returns the hierarchies of this process. On a hybrid machine, where v2 has no
+// controllers, it returns v1 only.
 func hierarchies() ([]hierarchy, error) {
 	groups, err := os.ReadFile("/proc/self/cgroup")
 	if err != nil {
@@ -36,7 +37,8 @@ func hierarchies() ([]hierarchy, error) {
 	return found, nil
 }
 
-// parseHierarchies combines /proc/self/cgroup (cgroups(7): "id:controllers:path") and /proc/self/mountinfo (proc(5)).
+// parseHierarchies combines /proc/self/cgroup (cgroups(7): "id:controllers:path") and
+// /proc/self/mountinfo (proc(5)).
 func parseHierarchies(groups, mounts string) []hierarchy {
 	var v1, v2 []hierarchy
 	for line := range strings.Lines(groups) {
@@ -66,8 +68,8 @@ func parseHierarchies(groups, mounts string) []hierarchy {
 	return v2
 }
 
-// cgroupMount returns the mount point of the hierarchy with these controllers ("" means v2), and the control group that is
-// the root of the mount.
+// cgroupMount returns the mount point of the hierarchy with these controllers ("" means v2), and
+// the control group that is the root of the mount.
 func cgroupMount(mounts, controllers string) (mount, root string, ok bool) {
 	for line := range strings.Lines(mounts) {
 		before, after, ok := strings.Cut(strings.TrimSpace(line), " - ")
@@ -114,8 +116,9 @@ func labGroups(lab string) ([]string, error) {
 	return dirs, nil
 }
 
-// delegated returns the nearest group that can enable controllers for its children. It searches upwards from this process's group. A group
-// that contains processes cannot enable controllers, unless it is the root (cgroups(7), "no internal processes").
+// delegated returns the nearest group that can enable controllers for its children. It searches
+// upwards from this process's group. A group that contains processes cannot enable controllers,
+// unless it is the root (cgroups(7), "no internal processes").
 func delegated(h hierarchy) (string, error) {
 	for dir := h.dir; ; dir = filepath.Dir(dir) {
 		err := enableControllers(dir)
@@ -174,8 +177,9 @@ func prepareGroup(top, group string) error {
 	return errors.Join(inheritCPUs(top), inheritCPUs(group))
 }
 
-// raiseWeight gives the nodes and the control plane of a lab the CPU time of ten processes. By default, the kernel treats a whole group like one
-// process. A compiler would then stall all speakers at once, which no cluster of real machines suffers.
+// raiseWeight gives the nodes and the control plane of a lab the CPU time of ten processes. By
+// default, the kernel treats a whole group like one process. A compiler would then stall all
+// speakers at once, which no cluster of real machines suffers.
 func raiseWeight(top string) error {
 	for name, weight := range map[string]string{"cpu.shares": "10240", "cpu.weight": "1000"} { // cgroup v1 and v2
 		file := filepath.Join(top, name)
@@ -186,8 +190,8 @@ func raiseWeight(top string) error {
 	return nil // not a cpu group
 }
 
-// prepareV2 enables the controllers for the node's group. The node in turn enables them for its pods. That works only if the node's own
-// processes are in a leaf group.
+// prepareV2 enables the controllers for the node's group. The node in turn enables them for its
+// pods. That works only if the node's own processes are in a leaf group.
 func prepareV2(top, group string) error {
 	if err := enableControllers(top); err != nil {
 		return err
@@ -198,8 +202,8 @@ func prepareV2(top, group string) error {
 // leaf is the subgroup for the processes of the node itself (cgroup v2).
 const leaf = "host"
 
-// inheritCPUs copies the CPUs and memory nodes of the parent group. In cgroup v1 a new cpuset group has neither,
-// and accepts no processes until both are set.
+// inheritCPUs copies the CPUs and memory nodes of the parent group. In cgroup v1 a new cpuset group
+// has neither, and accepts no processes until both are set.
 func inheritCPUs(group string) error {
 	for _, file := range []string{"cpuset.cpus", "cpuset.mems"} {
 		value, err := os.ReadFile(filepath.Join(filepath.Dir(group), file))

@@ -14,13 +14,15 @@ import (
 	"time"
 )
 
-// ShiftClock shifts the wall clock of a running Go program by an offset, in whole seconds. The offset 0 restores the clock of the machine.
-// As when NTP sets the time, the monotonic clock is unchanged. Kernel timestamps and other processes are not affected.
-// On processors other than amd64, ShiftClock returns errors.ErrUnsupported.
+// ShiftClock shifts the wall clock of a running Go program by an offset, in whole seconds. The
+// offset 0 restores the clock of the machine. As when NTP sets the time, the monotonic clock is
+// unchanged. Kernel timestamps and other processes are not affected. On processors other than
+// amd64, ShiftClock returns errors.ErrUnsupported.
 //
-// Linux has no namespace for the wall clock, and libfaketime needs libc. Go calls clock_gettime in the vDSO through a pointer, so
-// ShiftClock redirects that pointer to a wrapper. It writes the wrapper to unused space at the end of the process's private copy of the vDSO.
-// ShiftClock changes no instruction that may be running, so the process does not have to stop.
+// Linux has no namespace for the wall clock, and libfaketime needs libc. Go calls clock_gettime in
+// the vDSO through a pointer, so ShiftClock redirects that pointer to a wrapper. It writes the
+// wrapper to unused space at the end of the process's private copy of the vDSO. ShiftClock changes
+// no instruction that may be running, so the process does not have to stop.
 func ShiftClock(pid int, offset time.Duration) error {
 	if err := shiftClock(pid, offset); err != nil {
 		return fmt.Errorf("shift the clock of process %d: %w", pid, err)
@@ -59,7 +61,8 @@ func shiftClock(pid int, offset time.Duration) error {
 // wrapperSize is the space that the result of clockWrapper needs.
 const wrapperSize = 32
 
-// clockWrapper returns machine code that calls clock_gettime(clock, result), and adds an offset if the clock is CLOCK_REALTIME.
+// clockWrapper returns machine code that calls clock_gettime(clock, result), and adds an offset if
+// the clock is CLOCK_REALTIME.
 func clockWrapper(original int64, offset time.Duration) []byte {
 	return slices.Concat(
 		[]byte{0x48, 0xb8}, littleEndian(original), // mov rax, original
@@ -76,7 +79,8 @@ func clockWrapper(original int64, offset time.Duration) []byte {
 
 func littleEndian(n int64) []byte { return binary.LittleEndian.AppendUint64(nil, uint64(n)) }
 
-// findClockGettime returns the address of clock_gettime in the vDSO of a process, and a free address for the wrapper.
+// findClockGettime returns the address of clock_gettime in the vDSO of a process, and a free
+// address for the wrapper.
 func findClockGettime(pid int, memory io.ReaderAt) (original, wrapper int64, err error) {
 	start, end, err := findVDSO(pid)
 	if err != nil {
@@ -113,8 +117,8 @@ func findVDSO(pid int) (start, end int64, err error) {
 	return 0, 0, fmt.Errorf("%w: the process has no vDSO", errors.ErrUnsupported)
 }
 
-// findPointer returns the address of runtime.vdsoClockgettimeSym. Herald's programs have no symbol table, so findPointer searches their
-// memory for a variable that has one of the given values.
+// findPointer returns the address of runtime.vdsoClockgettimeSym. Herald's programs have no symbol
+// table, so findPointer searches their memory for a variable that has one of the given values.
 func findPointer(pid int, memory io.ReaderAt, values ...int64) (int64, error) {
 	program, err := elf.Open(fmt.Sprintf("/proc/%d/exe", pid))
 	if err != nil {

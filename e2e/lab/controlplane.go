@@ -29,7 +29,8 @@ func (l *Lab) pki(file string) string        { return filepath.Join(l.dir(), "pk
 func (l *Lab) kubeconfig(user string) string { return filepath.Join(l.dir(), user+".kubeconfig") }
 func (l *Lab) log(program string) string     { return filepath.Join(l.dir(), "logs", program+".log") }
 
-// writeCredentials creates certificates, tokens and kubeconfig files for the control plane and the nodes. For the address, see [Options.APIAddress].
+// writeCredentials creates certificates, tokens and kubeconfig files for the control plane and the
+// nodes. For the address, see [Options.APIAddress].
 func (l *Lab) writeCredentials(shared netip.Addr) error {
 	ca, err := newAuthority(l.pki(""))
 	if err != nil {
@@ -129,8 +130,9 @@ func (l *Lab) componentArgs(host Host, component string) []string {
 	return nil
 }
 
-// startControlPlane starts etcd and the API server on some hosts. It starts the controller manager and the scheduler only when the API server is
-// ready, because they exit if they have to wait too long.
+// startControlPlane starts etcd and the API server on some hosts. It starts the controller manager
+// and the scheduler only when the API server is ready, because they exit if they have to wait too
+// long.
 func (l *Lab) startControlPlane(ctx context.Context, hosts ...Host) error {
 	for _, component := range components {
 		for _, host := range hosts {
@@ -213,7 +215,8 @@ func formerAllocatorArgs(version string) []string {
 	return []string{"--emulated-version=1.33", "--feature-gates=MultiCIDRServiceAllocator=false,DisableAllocatorDualWrite=false"}
 }
 
-// shareWeight gives a component its part of the CPU weight of the lab. All components together weigh as much as one node.
+// shareWeight gives a component its part of the CPU weight of the lab. All components together
+// weigh as much as one node.
 func (l *Lab) shareWeight(host Host, component string) error {
 	st, err := l.store().load()
 	if err != nil {

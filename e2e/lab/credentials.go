@@ -70,7 +70,8 @@ func (ca *authority) issue(name, commonName string, organizations, dnsNames []st
 	return err
 }
 
-// write creates a key, signs the certificate with the key of the authority, and writes both. The authority's own certificate is self-signed.
+// write creates a key, signs the certificate with the key of the authority, and writes both. The
+// authority's own certificate is self-signed.
 func (ca *authority) write(name string, template *x509.Certificate) (crypto.Signer, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -135,7 +136,8 @@ func tokenFile(users []user) []byte {
 	return []byte(lines.String())
 }
 
-// writeKubeconfig writes a kubeconfig file for a user. The file embeds the CA certificate, so the file can be moved.
+// writeKubeconfig writes a kubeconfig file for a user. The file embeds the CA certificate, so the
+// file can be moved.
 func writeKubeconfig(file, server string, u user, caFile string) error {
 	ca, err := os.ReadFile(caFile)
 	if err != nil {

@@ -13,7 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Frame is the beginning of an Ethernet frame, with the time at which the switch's kernel has received it.
+// Frame is the beginning of an Ethernet frame, with the time at which the switch's kernel has
+// received it.
 type Frame struct {
 	At   time.Time
 	Data []byte
@@ -33,8 +34,8 @@ var neighborFilter = []bpf.Instruction{
 	bpf.RetConstant{},
 }
 
-// RecordNeighborFrames records the ARP and NDP frames that the switch receives on the port of a host. They wait in a socket until the caller ends
-// the recording with the returned function.
+// RecordNeighborFrames records the ARP and NDP frames that the switch receives on the port of a
+// host. They wait in a socket until the caller ends the recording with the returned function.
 func (l *Lab) RecordNeighborFrames(network Network, host Host) (stop func() ([]Frame, error), err error) {
 	fd := -1
 	err = inNamespace(lanNamespace(l.Name), func() (err error) {

@@ -9,7 +9,8 @@ import (
 	"strings"
 )
 
-// Host is the name of a host: node1 to nodeN on the LAN, node101 and higher behind the host "router", or one of the constants below.
+// Host is the name of a host: node1 to nodeN on the LAN, node101 and higher behind the host
+// "router", or one of the constants below.
 type Host string
 
 // Hosts that are not nodes.
@@ -76,7 +77,8 @@ func nodeNames(onLAN, far int) (names []Host) {
 	return names
 }
 
-// HostAt returns the host that has the given address: an address from the address plan, or an IPv6 link-local address.
+// HostAt returns the host that has the given address: an address from the address plan, or an IPv6
+// link-local address.
 func (l *Lab) HostAt(address netip.Addr) (Host, bool) {
 	for _, host := range l.Hosts() {
 		own := AddressesOf(host)
@@ -98,5 +100,6 @@ func namespace(lab string, host Host) string { return lab + "-" + string(host) }
 // lanHost is the name of the namespace with the bridges.
 const lanHost Host = "lan"
 
-// lanNamespace returns the name of the namespace that contains only the bridges. Each bridge is the switch of one network.
+// lanNamespace returns the name of the namespace that contains only the bridges. Each bridge is the
+// switch of one network.
 func lanNamespace(lab string) string { return namespace(lab, lanHost) }

@@ -90,7 +90,8 @@ func TestNetworkOf(t *testing.T) {
 	}
 }
 
-// networkOf returns the network of an address, or "pool" for the part of a network that is reserved for pools.
+// networkOf returns the network of an address, or "pool" for the part of a network that is reserved
+// for pools.
 func networkOf(a netip.Addr) string {
 	for bridge, number := range map[string]string{"lan": "10", "farlan": "20", "far2lan": "30", "lan2": "40"} {
 		v4, v6 := "192.168."+number+".", "fd00:"+number+"::"

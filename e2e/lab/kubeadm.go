@@ -15,16 +15,19 @@ import (
 	"github.com/herald-lb/herald/e2e/lab/binaries"
 )
 
-// With Options.Kubeadm, the nodes are machines with a container runtime and the images of the control plane, but without a cluster.
-// [Lab.RunKubeadm] creates the cluster. node.sh starts the kubelet as the systemd unit of kubeadm's packages does.
+// With Options.Kubeadm, the nodes are machines with a container runtime and the images of the
+// control plane, but without a cluster. [Lab.RunKubeadm] creates the cluster. node.sh starts the
+// kubelet as the systemd unit of kubeadm's packages does.
 
-// kubeadmCommon is in the InitConfiguration and in the JoinConfiguration. No check of the machine is fatal, because all nodes share it.
+// kubeadmCommon is in the InitConfiguration and in the JoinConfiguration. No check of the machine
+// is fatal, because all nodes share it.
 const kubeadmCommon = `
 apiVersion: kubeadm.k8s.io/v1beta4
 nodeRegistration: {criSocket: "unix:///run/containerd/containerd.sock", imagePullPolicy: Never, ignorePreflightErrors: [all], taints: []}
 `
 
-// kubeadmInit leaves out CoreDNS and the pods of kube-proxy: the lab has no images of them, and runs kube-proxy itself.
+// kubeadmInit leaves out CoreDNS and the pods of kube-proxy: the lab has no images of them, and
+// runs kube-proxy itself.
 var kubeadmInit = template.Must(template.New("").Parse(kubeadmCommon + `kind: InitConfiguration
 bootstrapTokens: [{token: {{.Token}}}]
 certificateKey: "{{.CertificateKey}}"
@@ -60,7 +63,8 @@ func (l *Lab) startBareNodes(ctx context.Context) error {
 		if err := l.prepareNode(node); err != nil {
 			return fmt.Errorf("prepare %s: %w", node, err)
 		}
-		// kubeadm and the kubelet look up the name of the node. With this resolv.conf, that fails at once.
+		// kubeadm and the kubelet look up the name of the node. With this resolv.conf, that fails
+		// at once.
 		if err := errors.Join(copyFile(l.NodeFile(node, "/etc/kubernetes/resolv.conf"), l.NodeFile(node, "/etc/resolv.conf"), 0o644),
 			os.MkdirAll(l.NodeFile(node, "/etc/kubernetes/manifests"), 0o755)); err != nil {
 			return err
@@ -85,7 +89,8 @@ func (l *Lab) startBareNodes(ctx context.Context) error {
 	return nil
 }
 
-// NodeFile returns the path on this machine of a file below /etc or /var of a node. To change a file in /etc of a running node, use [Lab.WriteFile].
+// NodeFile returns the path on this machine of a file below /etc or /var of a node. To change a
+// file in /etc of a running node, use [Lab.WriteFile].
 func (l *Lab) NodeFile(node Host, path string) string { return filepath.Join(l.nodeDir(node), path) }
 
 // WriteFile replaces a file of a running node in one step.
@@ -98,8 +103,9 @@ func (l *Lab) WriteFile(ctx context.Context, node Host, path, content string) er
 	return nil
 }
 
-// RunKubeadm runs "kubeadm init" on the first node, and "kubeadm join --control-plane" on the others. The caller must have arranged that the
-// endpoint leads to an API server. All kubelets and the clients of the lab then use that endpoint.
+// RunKubeadm runs "kubeadm init" on the first node, and "kubeadm join --control-plane" on the
+// others. The caller must have arranged that the endpoint leads to an API server. All kubelets and
+// the clients of the lab then use that endpoint.
 func (l *Lab) RunKubeadm(ctx context.Context, endpoint netip.AddrPort) error {
 	secret := make([]byte, 43)
 	rand.Read(secret)

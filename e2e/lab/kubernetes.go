@@ -19,7 +19,8 @@ import (
 	"k8s.io/client-go/util/connrotation"
 )
 
-// connect creates the Kubernetes clients. They dial from the host "control", because the real machine has no route into the lab.
+// connect creates the Kubernetes clients. They dial from the host "control", because the real
+// machine has no route into the lab.
 func (l *Lab) connect() error {
 	config, err := clientcmd.BuildConfigFromFlags("", l.Kubeconfig())
 	if err != nil {
@@ -38,7 +39,8 @@ func (l *Lab) connect() error {
 	return err
 }
 
-// Kubeconfig returns the administrator's kubeconfig file, for programs on a host of the lab (see Command).
+// Kubeconfig returns the administrator's kubeconfig file, for programs on a host of the lab (see
+// Command).
 func (l *Lab) Kubeconfig() string { return l.kubeconfig("admin") }
 
 // RESTConfig returns the administrator's configuration for clients in this process.
@@ -70,7 +72,8 @@ func (l *Lab) Delete(ctx context.Context, manifests string) error {
 	return runKubectl(l.Kubectl(ctx, "delete", "--ignore-not-found", "-f", "-"), manifests)
 }
 
-// Manifest returns the standard input for kubectl. Version 1.31 would take YAML that begins with a brace for JSON.
+// Manifest returns the standard input for kubectl. Version 1.31 would take YAML that begins with a
+// brace for JSON.
 func Manifest(text string) io.Reader {
 	if strings.HasPrefix(strings.TrimSpace(text), "{") {
 		text = "---\n" + text
@@ -86,7 +89,8 @@ func runKubectl(command *exec.Cmd, input string) error {
 	return nil
 }
 
-// createNode creates the Node object with its pod CIDRs, because the lab runs no controller that assigns them.
+// createNode creates the Node object with its pod CIDRs, because the lab runs no controller that
+// assigns them.
 func (l *Lab) createNode(ctx context.Context, host Host) error {
 	ranges := l.podCIDRsOf(host)
 	node := &corev1.Node{
@@ -107,7 +111,8 @@ func (l *Lab) AwaitNodesReady(ctx context.Context) error {
 	return l.awaitNodes(ctx, l.NodeNames(), time.Time{})
 }
 
-// awaitNodes waits for a Ready heartbeat after the given time, because the API server shows a dead node as Ready for a while.
+// awaitNodes waits for a Ready heartbeat after the given time, because the API server shows a dead
+// node as Ready for a while.
 func (l *Lab) awaitNodes(ctx context.Context, hosts []Host, since time.Time) error {
 	var waiting []string
 	err := poll(ctx, func(ctx context.Context) (bool, error) {
@@ -137,8 +142,9 @@ func notReady(hosts []Host, nodes []corev1.Node, since time.Time) (waiting []str
 	return waiting
 }
 
-// nodeIsReady requires a Ready heartbeat after the given time, and no not-ready or unreachable taint. It also accepts a heartbeat in the same
-// second, because heartbeat times are truncated to whole seconds. An idle kubelet would not send the next heartbeat for five minutes.
+// nodeIsReady requires a Ready heartbeat after the given time, and no not-ready or unreachable
+// taint. It also accepts a heartbeat in the same second, because heartbeat times are truncated to
+// whole seconds. An idle kubelet would not send the next heartbeat for five minutes.
 func nodeIsReady(n corev1.Node, since time.Time) bool {
 	for _, t := range n.Spec.Taints {
 		if t.Key == corev1.TaintNodeNotReady || t.Key == corev1.TaintNodeUnreachable {
@@ -165,7 +171,8 @@ func (l *Lab) AwaitRollout(ctx context.Context, namespace, workload string) erro
 // defaultTimeout limits waiting if the context has no deadline.
 const defaultTimeout = 5 * time.Minute
 
-// poll calls a function until it returns true or an error. It ignores temporary errors, because the API server may be down.
+// poll calls a function until it returns true or an error. It ignores temporary errors, because the
+// API server may be down.
 func poll(ctx context.Context, condition func(context.Context) (bool, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, defaultTimeout)
 	defer cancel()
@@ -182,7 +189,8 @@ func poll(ctx context.Context, condition func(context.Context) (bool, error)) er
 	}
 }
 
-// isTemporary reports whether an error may mean that the API server is not ready, or has no connection to etcd.
+// isTemporary reports whether an error may mean that the API server is not ready, or has no
+// connection to etcd.
 func isTemporary(err error) bool {
 	var network net.Error
 	timedOut := apierrors.IsTimeout(err) || apierrors.IsServerTimeout(err)

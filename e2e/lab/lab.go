@@ -1,6 +1,6 @@
-// Package lab runs real Kubernetes clusters on one machine, without Docker. Each host is a network namespace. Each node
-// also has its own mount, UTS, IPC, PID and cgroup namespaces, in which kubelet, containerd and kube-proxy run as on a
-// real machine.
+// Package lab runs real Kubernetes clusters on one machine, without Docker. Each host is a network
+// namespace. Each node also has its own mount, UTS, IPC, PID and cgroup namespaces, in which
+// kubelet, containerd and kube-proxy run as on a real machine.
 //
 //	              client   control (etcd, API server, controller manager, scheduler)
 //	                 │        │
@@ -9,11 +9,12 @@
 //	far ─ router                    node1 … nodeN
 //	far2 ─ router2
 //
-// If Options.Networks is 2, the nodes on the LAN and the host "client" also have a link eth1 to a second LAN. Options.FarNodes adds
-// nodes behind the host "router", in the network of the host "far".
+// If Options.Networks is 2, the nodes on the LAN and the host "client" also have a link eth1 to a
+// second LAN. Options.FarNodes adds nodes behind the host "router", in the network of the host "far".
 //
-// Everything that a lab creates on the machine carries the lab's name, so several labs can run side by side. The state of
-// a lab is on disk: any program can use a lab and take it down, even if the program that created it has crashed.
+// Everything that a lab creates on the machine carries the lab's name, so several labs can run side
+// by side. The state of a lab is on disk: any program can use a lab and take it down, even if the
+// program that created it has crashed.
 package lab
 
 import (
@@ -49,17 +50,19 @@ type Options struct {
 	// NoStrictARP leaves ipvs.strictARP of kube-proxy at its default, which does not suit layer 2.
 	NoStrictARP bool
 
-	// Kubernetes is one of binaries.Versions. Default: $HERALD_LAB_KUBERNETES, or else the version that is quickest to get.
+	// Kubernetes is one of binaries.Versions. Default: $HERALD_LAB_KUBERNETES, or else the version
+	// that is quickest to get.
 	Kubernetes string
 
-	// Light nodes have no kubelet and no containers: package lightkubelet runs images as plain processes. Light nodes allow labs
-	// with many nodes.
+	// Light nodes have no kubelet and no containers: package lightkubelet runs images as plain
+	// processes. Light nodes allow labs with many nodes.
 	Light    bool
 	Programs map[string]string // for light nodes: image without tag, or IMAGE/COMMAND → program file
 
 	Networks int // 1 (default), or 2: the nodes on the LAN and the host "client" also have a link to LAN2
 
-	// RoutedPods gives the pods a network without a bridge and without a tunnel. The default is a network like flannel's.
+	// RoutedPods gives the pods a network without a bridge and without a tunnel. The default is a
+	// network like flannel's.
 	RoutedPods bool
 
 	// LikeCalico makes the pod network an imitation of Calico.
@@ -77,18 +80,21 @@ type Options struct {
 	// Stacked runs etcd and the control plane on each node, and not on the host "control".
 	Stacked bool
 
-	// APIAddress is an IPv4 address at which kube-proxy reaches the API servers of a stacked control plane, as in a cluster of kubeadm. The caller
-	// has to provide that address. Without it, kube-proxy uses the API server of its node.
+	// APIAddress is an IPv4 address at which kube-proxy reaches the API servers of a stacked
+	// control plane, as in a cluster of kubeadm. The caller has to provide that address. Without
+	// it, kube-proxy uses the API server of its node.
 	APIAddress netip.Addr
 
 	// Kubeadm starts the nodes without a cluster. [Lab.RunKubeadm] then creates one.
 	Kubeadm bool
 
-	// ManyServices makes the API server cheaper when there are thousands of Services. Kubernetes 1.34 then emulates 1.33 with the former allocator of
-	// cluster IPs: the current one reads all addresses for each new Service. It also uses more memory, and collects garbage less often.
+	// ManyServices makes the API server cheaper when there are thousands of Services. Kubernetes
+	// 1.34 then emulates 1.33 with the former allocator of cluster IPs: the current one reads all
+	// addresses for each new Service. It also uses more memory, and collects garbage less often.
 	ManyServices bool
 
-	// Audit names the users whose requests the API server writes into the file AuditLog. It does not work with Stacked.
+	// Audit names the users whose requests the API server writes into the file AuditLog. It does
+	// not work with Stacked.
 	Audit []string
 
 	// NetworkOnly creates the network and its hosts, but no cluster.
@@ -125,8 +131,8 @@ type Lab struct {
 // ErrDown is returned for a lab that is not running.
 var ErrDown = errors.New("the lab is not running")
 
-// Up creates a lab and returns when all its nodes are Ready. It first removes any lab with the same name, including the
-// remains of a crashed lab.
+// Up creates a lab and returns when all its nodes are Ready. It first removes any lab with the same
+// name, including the remains of a crashed lab.
 func Up(ctx context.Context, o Options) (*Lab, error) {
 	if err := o.setDefaults(); err != nil {
 		return nil, err
@@ -425,8 +431,9 @@ func (st state) cleanUp(ctx context.Context) error {
 	return nil
 }
 
-// killAll kills the recorded processes and everything else in the lab's namespaces and control groups, such as a shell that a
-// user has opened, or a process that a crashed program had not recorded yet.
+// killAll kills the recorded processes and everything else in the lab's namespaces and control
+// groups, such as a shell that a user has opened, or a process that a crashed program had not
+// recorded yet.
 func (st state) killAll() error {
 	var victims []Process
 	for _, p := range st.Processes {
@@ -470,16 +477,18 @@ func (l *Lab) saveProcess(name string, p Process) error {
 	return l.store().change(func(st *state) { st.Processes[name] = p })
 }
 
-// NetnsOnly returns a copy of the Lab. With this copy, commands on a node enter only the node's network namespace. They see the file
-// system and the processes of this machine, and run outside the PID namespace of the node.
+// NetnsOnly returns a copy of the Lab. With this copy, commands on a node enter only the node's
+// network namespace. They see the file system and the processes of this machine, and run outside
+// the PID namespace of the node.
 func (l *Lab) NetnsOnly() *Lab {
 	other := *l
 	other.netnsOnly = true
 	return &other
 }
 
-// Command prepares a command that runs in the network namespace of a host. On a running node, it enters all namespaces of the node. The
-// programs of the lab are on the command's PATH, and kubectl uses this lab.
+// Command prepares a command that runs in the network namespace of a host. On a running node, it
+// enters all namespaces of the node. The programs of the lab are on the command's PATH, and kubectl
+// uses this lab.
 func (l *Lab) Command(ctx context.Context, host Host, args ...string) (*exec.Cmd, error) {
 	if !slices.Contains(l.Hosts(), host) {
 		return nil, fmt.Errorf("lab %s has no host %q; it has %s", l.Name, host, join(l.Hosts()))
@@ -504,7 +513,8 @@ func (l *Lab) command(ctx context.Context, host Host, args ...string) *exec.Cmd 
 	return exec.CommandContext(ctx, all[0], all[1:]...)
 }
 
-// Exec runs a command on a host and returns its output. An error contains what the command wrote to stderr.
+// Exec runs a command on a host and returns its output. An error contains what the command wrote to
+// stderr.
 func (l *Lab) Exec(ctx context.Context, host Host, args ...string) (string, error) {
 	command, err := l.Command(ctx, host, args...)
 	if err != nil {

@@ -62,7 +62,8 @@ func up(t *testing.T, options lab.Options) *lab.Lab {
 	return l
 }
 
-// deployWeb applies the manifest "web" and waits until the hosts "client" and "far" can connect to the node port on each node.
+// deployWeb applies the manifest "web" and waits until the hosts "client" and "far" can connect to
+// the node port on each node.
 func deployWeb(t *testing.T, l *lab.Lab) {
 	t.Helper()
 	must.Succeed(t, l.Apply(t.Context(), web))
@@ -139,8 +140,9 @@ func TestLab(t *testing.T) {
 	})
 }
 
-// awaitProgram waits until a program runs on node1 with a PID other than the given one, and returns the new PID. It takes the lowest PID,
-// because pidof may also list children of the program: between fork and exec, a child has its parent's name.
+// awaitProgram waits until a program runs on node1 with a PID other than the given one, and returns
+// the new PID. It takes the lowest PID, because pidof may also list children of the program:
+// between fork and exec, a child has its parent's name.
 func awaitProgram(t *testing.T, l *lab.Lab, program, before string) (pid string) {
 	t.Helper()
 	for pid == "" || pid == before {
@@ -185,7 +187,8 @@ func cable(t *testing.T, l *lab.Lab) {
 		failed = probe.Summarize(p.Attempts()).Failed
 	}
 	must.Succeed(t, l.CableIn(t.Context(), "node3"))
-	// Require only one success: on a busy machine, a delayed attempt may still fail after the first success.
+	// Require only one success: on a busy machine, a delayed attempt may still fail after the first
+	// success.
 	must.Succeed(t, p.AwaitSuccess(t.Context(), time.Now()))
 	if r := p.Stop(); r.Failed == 0 {
 		t.Errorf("got no failed connection: %v", r)

@@ -25,8 +25,9 @@ func (l *Lab) ReplacePrograms(programs map[string]string) error {
 
 func programName(image string) string { return strings.ReplaceAll(image, "/", "_") }
 
-// writePrograms copies the programs for light nodes into a directory that the nodes mount, and writes a list of images and
-// their programs. The list always has the images "web" and "nginx", which run the same program. The documentation uses "nginx".
+// writePrograms copies the programs for light nodes into a directory that the nodes mount, and
+// writes a list of images and their programs. The list always has the images "web" and "nginx",
+// which run the same program. The documentation uses "nginx".
 func (l *Lab) writePrograms(programs map[string]string) error {
 	if err := os.MkdirAll(l.programsDir(), 0o755); err != nil {
 		return err

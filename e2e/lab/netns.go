@@ -16,8 +16,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// inNamespace runs a function on a thread in a network namespace. Sockets that the function opens stay in that namespace,
-// even if other threads use them later. The function must not start goroutines that open sockets.
+// inNamespace runs a function on a thread in a network namespace. Sockets that the function opens
+// stay in that namespace, even if other threads use them later. The function must not start
+// goroutines that open sockets.
 func inNamespace(ns string, run func() error) error {
 	return startInNamespace(ns, func(func()) error { return run() })
 }
@@ -34,8 +35,8 @@ func startInNamespace(ns string, run func(leave func()) error) error {
 	return <-done
 }
 
-// runInNamespace must run on a new goroutine. If the thread cannot return to its old namespace, the thread stays locked, and the Go
-// runtime ends the thread together with the goroutine.
+// runInNamespace must run on a new goroutine. If the thread cannot return to its old namespace, the
+// thread stays locked, and the Go runtime ends the thread together with the goroutine.
 func runInNamespace(target *os.File, run func(leave func()) error) error {
 	runtime.LockOSThread()
 	original, err := os.Open("/proc/thread-self/ns/net")
@@ -55,14 +56,14 @@ func runInNamespace(target *os.File, run func(leave func()) error) error {
 	return run(leave)
 }
 
-// Inside runs a function on a thread in the network namespace of a host, for sockets that Dial and Listen cannot open. The
-// function must not start goroutines that open sockets.
+// Inside runs a function on a thread in the network namespace of a host, for sockets that Dial and
+// Listen cannot open. The function must not start goroutines that open sockets.
 func (l *Lab) Inside(host Host, run func() error) error {
 	return inNamespace(namespace(l.Name, host), run)
 }
 
-// Dial connects from a host. The address must be an IP address and port: a name lookup could open sockets in another
-// namespace.
+// Dial connects from a host. The address must be an IP address and port: a name lookup could open
+// sockets in another namespace.
 func (l *Lab) Dial(ctx context.Context, host Host, network, address string) (conn net.Conn, err error) {
 	for range 3 { // the source port may be in use by a listening program
 		conn, err = dialOnce(ctx, namespace(l.Name, host), network, address)
@@ -73,8 +74,8 @@ func (l *Lab) Dial(ctx context.Context, host Host, network, address string) (con
 	return conn, err
 }
 
-// dialOnce leaves the namespace as soon as the socket exists. A goroutine that waits on a locked thread needs two switches of threads, and
-// a busy machine then cannot keep up with the probes.
+// dialOnce leaves the namespace as soon as the socket exists. A goroutine that waits on a locked
+// thread needs two switches of threads, and a busy machine then cannot keep up with the probes.
 func dialOnce(ctx context.Context, ns, network, address string) (conn net.Conn, err error) {
 	err = startInNamespace(ns, func(leave func()) error {
 		d := net.Dialer{Control: func(_, _ string, socket syscall.RawConn) error {
@@ -90,17 +91,21 @@ func dialOnce(ctx context.Context, ns, network, address string) (conn net.Conn, 
 	return conn, err
 }
 
-// sourcePorts counts the connections. Its start value comes from the clock, so that a new process does not reuse the ports of earlier processes.
+// sourcePorts counts the connections. Its start value comes from the clock, so that a new process
+// does not reuse the ports of earlier processes.
 var sourcePorts atomic.Int64
 
 func init() { sourcePorts.Store(time.Now().UnixMilli() * 2 / 5) }
 
-// firstSourcePort is above the ports of Herald and Kubernetes. A test that drops the packets of such a port drops them in both directions.
+// firstSourcePort is above the ports of Herald and Kubernetes. A test that drops the packets of
+// such a port drops them in both directions.
 const firstSourcePort = 16384
 
-// nextSourcePort returns the source ports in turn. With up to 400 connections per second, no port is reused within two minutes. The
-// kernel would reuse some ports after 20 seconds, and a reused port can make a connection fail. If a connection reaches a node before
-// kube-proxy knows the Service address, conntrack misroutes all connections from that source port to that address for two minutes.
+// nextSourcePort returns the source ports in turn. With up to 400 connections per second, no port
+// is reused within two minutes. The kernel would reuse some ports after 20 seconds, and a reused
+// port can make a connection fail. If a connection reaches a node before kube-proxy knows the
+// Service address, conntrack misroutes all connections from that source port to that address for
+// two minutes.
 func nextSourcePort() int {
 	return firstSourcePort + int(sourcePorts.Add(1)%(65536-firstSourcePort))
 }

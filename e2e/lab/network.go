@@ -87,7 +87,8 @@ func setUpLink(link string, own Addresses) []string {
 	}
 }
 
-// AddLink connects two hosts directly, outside the LAN. Both ends have the same name and only link-local addresses.
+// AddLink connects two hosts directly, outside the LAN. Both ends have the same name and only
+// link-local addresses.
 func (l *Lab) AddLink(ctx context.Context, a, b Host, link string) error {
 	other := namespace(l.Name, b)
 	err := ip(ctx, namespace(l.Name, a), []string{
@@ -117,8 +118,9 @@ func routesTo(v4, v6 netip.Prefix, via Addresses) []string {
 	}
 }
 
-// setSysctls sets the kernel parameters of a host. Duplicate address detection is off, because it delays new addresses by a
-// second or more. Routers include ports in the ECMP hash. The switches have no addresses, so that they answer no requests.
+// setSysctls sets the kernel parameters of a host. Duplicate address detection is off, because it
+// delays new addresses by a second or more. Routers include ports in the ECMP hash. The switches
+// have no addresses, so that they answer no requests.
 func setSysctls(ns string, host Host) error {
 	settings := []string{"ipv6/conf/all/accept_dad=0", "ipv6/conf/default/accept_dad=0"}
 	if host == lanHost {
@@ -146,8 +148,8 @@ func writeSysctls(ns string, settings []string) error {
 	})
 }
 
-// DisableIPv6 turns IPv6 off on the node's links to the networks of the lab. The kernel then removes the IPv6 addresses and routes of
-// these links. Pods keep their IPv6 addresses.
+// DisableIPv6 turns IPv6 off on the node's links to the networks of the lab. The kernel then
+// removes the IPv6 addresses and routes of these links. Pods keep their IPv6 addresses.
 func (l *Lab) DisableIPv6(ctx context.Context, node Host) error { return l.setIPv6(ctx, node, false) }
 
 // EnableIPv6 reverts DisableIPv6.

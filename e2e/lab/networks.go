@@ -11,12 +11,14 @@ import (
 type Network int
 
 const (
-	// LAN connects eth0 of all hosts that are not behind a router. The InternalIPs of the nodes are in this network, and so is
-	// the API server. The speakers gossip over this network.
+	// LAN connects eth0 of all hosts that are not behind a router. The InternalIPs of the nodes are
+	// in this network, and so is the API server. The speakers gossip over this network.
 	LAN Network = iota
-	// LAN2 connects eth1 of the host "client" and of the nodes on LAN. It exists only if Options.Networks is 2.
+	// LAN2 connects eth1 of the host "client" and of the nodes on LAN. It exists only if
+	// Options.Networks is 2.
 	LAN2
-	// FarLAN connects eth0 of the host "far" and of the nodes that Options.FarNodes adds. The host "router" connects FarLAN to LAN.
+	// FarLAN connects eth0 of the host "far" and of the nodes that Options.FarNodes adds. The host
+	// "router" connects FarLAN to LAN.
 	FarLAN
 	// Far2LAN connects eth0 of the host "far2". The host "router2" connects Far2LAN to LAN.
 	Far2LAN
@@ -59,8 +61,8 @@ func Home(host Host) Network {
 	return LAN
 }
 
-// NetworkOf returns the network that contains an address. If no network contains the address, it returns LAN, because the routers
-// are on LAN.
+// NetworkOf returns the network that contains an address. If no network contains the address, it
+// returns LAN, because the routers are on LAN.
 func NetworkOf(address netip.Addr) Network {
 	for _, n := range []Network{LAN2, FarLAN, Far2LAN} {
 		v4, v6 := n.prefixes()
@@ -103,8 +105,8 @@ func (n Network) prefixes() (v4, v6 netip.Prefix) {
 	return netip.PrefixFrom(a.V4, 24), netip.PrefixFrom(a.V6, 64)
 }
 
-// macOf returns the MAC address of a host. Its last byte is the last byte of the IPv4 address, so that packet dumps are easy
-// to read.
+// macOf returns the MAC address of a host. Its last byte is the last byte of the IPv4 address, so
+// that packet dumps are easy to read.
 func (n Network) macOf(host Host) string {
 	return fmt.Sprintf("02:4c:41:42:%02x:%02x", int(n), numberOf(host))
 }
@@ -117,8 +119,8 @@ func (n Network) port(host Host) string {
 	return string(host) + "-" + n.Link()
 }
 
-// addBridge returns the ip commands for the switch and its ports. Multicast snooping is off, because no router sends the
-// queries that snooping needs.
+// addBridge returns the ip commands for the switch and its ports. Multicast snooping is off,
+// because no router sends the queries that snooping needs.
 func (n Network) addBridge(lab string, nodes []Host) []string {
 	bridge := segments[n].bridge
 	commands := []string{
@@ -154,7 +156,8 @@ func (l *Lab) AddInterface(ctx context.Context, host Host) error {
 	return ip(ctx, namespace(l.Name, host), setUpLink(LAN2.Link(), LAN2.AddressesOf(host)))
 }
 
-// AddPort gives a host a link to a network that it is not a part of. The link is down, and has no address.
+// AddPort gives a host a link to a network that it is not a part of. The link is down, and has no
+// address.
 func (l *Lab) AddPort(ctx context.Context, network Network, host Host) error {
 	return ip(ctx, lanNamespace(l.Name), network.addPort(l.Name, host))
 }
@@ -175,14 +178,14 @@ func (l *Lab) PlugIn(ctx context.Context, network Network, host Host) error {
 	return l.setPort(ctx, network, host, "link set "+network.port(host)+" up")
 }
 
-// Unplug disconnects the cable of a host from a network. It sets the port of the switch down, and the host's link loses its
-// carrier.
+// Unplug disconnects the cable of a host from a network. It sets the port of the switch down, and
+// the host's link loses its carrier.
 func (l *Lab) Unplug(ctx context.Context, network Network, host Host) error {
 	return l.setPort(ctx, network, host, "link set "+network.port(host)+" down")
 }
 
-// Isolate makes the switch drop all packets from and to a host. The host's link keeps its carrier, as with a wrong VLAN on the
-// port, or with a switch that has crashed.
+// Isolate makes the switch drop all packets from and to a host. The host's link keeps its carrier,
+// as with a wrong VLAN on the port, or with a switch that has crashed.
 func (l *Lab) Isolate(ctx context.Context, network Network, host Host) error {
 	return l.setPort(ctx, network, host, "link set "+network.port(host)+" nomaster")
 }

@@ -21,8 +21,9 @@ var nodeScript string
 //go:embed nodeprograms.sh
 var nodeProgramsScript string
 
-// joinAndUnshare starts node.sh. The process first joins the node's control group, because a new cgroup namespace has the
-// current group as its root. On cgroup v2 the process then moves to a leaf group, so that the kubelet can create sibling groups for pods.
+// joinAndUnshare starts node.sh. The process first joins the node's control group, because a new
+// cgroup namespace has the current group as its root. On cgroup v2 the process then moves to a leaf
+// group, so that the kubelet can create sibling groups for pods.
 const joinAndUnshare = `
 for group in $GROUPS_OF_NODE; do echo $$ >$group/cgroup.procs; done
 exec unshare --cgroup sh -c '
@@ -141,8 +142,8 @@ func (l *Lab) nodePath() string {
 	return strings.Join(append(dirs, "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"), ":")
 }
 
-// firstProcess finds the process that has PID 1 in the node, and returns its PID on the machine. That process is the only child of unshare.
-// ok is false if the node is not running.
+// firstProcess finds the process that has PID 1 in the node, and returns its PID on the machine.
+// That process is the only child of unshare. ok is false if the node is not running.
 func (l *Lab) firstProcess(node Host) (pid int, ok bool) {
 	st, err := l.store().load()
 	if err != nil || !st.Processes[string(node)].Alive() {
@@ -157,7 +158,8 @@ func (l *Lab) firstProcess(node Host) (pid int, ok bool) {
 	return pid, err == nil
 }
 
-// register tells the node that its Node object exists, so that the node's programs can join the cluster.
+// register tells the node that its Node object exists, so that the node's programs can join the
+// cluster.
 func (l *Lab) register(node Host) error {
 	return os.WriteFile(filepath.Join(l.nodeDir(node), "registered"), nil, 0o644)
 }

@@ -1,7 +1,7 @@
 package lab
 
-// kubeletOnSharedMachine is a part of the configuration of each kubelet. Image garbage collection and disk eviction are off, because nodes share
-// the disk of the machine.
+// kubeletOnSharedMachine is a part of the configuration of each kubelet. Image garbage collection
+// and disk eviction are off, because nodes share the disk of the machine.
 const kubeletOnSharedMachine = `resolvConf: /etc/kubernetes/resolv.conf
 cgroupDriver: cgroupfs
 failCgroupV1: false

@@ -12,9 +12,9 @@ import (
 	"github.com/herald-lb/herald/e2e/lab/forwarder"
 )
 
-// DisturbPackets calls the function "during". While that function runs, the Delivery decides what happens to each packet from and to a host.
-// Not all kernels have tc-netem(8), so a forwarder connects the port of the host with the switch.
-// The program must call [forwarder.Init].
+// DisturbPackets calls the function "during". While that function runs, the Delivery decides what
+// happens to each packet from and to a host. Not all kernels have tc-netem(8), so a forwarder
+// connects the port of the host with the switch. The program must call [forwarder.Init].
 func (l *Lab) DisturbPackets(ctx context.Context, network Network, host Host, deliver forwarder.Delivery, during func() error) (err error) {
 	port, bridge := network.port(host), segments[network].bridge
 	own, other := port+"-a", port+"-b" // a veth pair: one end for the forwarder, one end for the switch
@@ -52,8 +52,9 @@ func (l *Lab) DisturbPackets(ctx context.Context, network Network, host Host, de
 	return during()
 }
 
-// openPacketSocket opens a socket that receives and sends packets on a link. Each packet begins with a header that says whether
-// the checksum is complete and whether the packet still needs segmentation (packet(7), PACKET_VNET_HDR).
+// openPacketSocket opens a socket that receives and sends packets on a link. Each packet begins
+// with a header that says whether the checksum is complete and whether the packet still needs
+// segmentation (packet(7), PACKET_VNET_HDR).
 func openPacketSocket(name string) (*os.File, error) {
 	link, err := net.InterfaceByName(name)
 	if err != nil {

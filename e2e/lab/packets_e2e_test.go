@@ -47,8 +47,8 @@ func TestDisturbPackets(t *testing.T) {
 	}
 }
 
-// The kernel leaves checksums and the segmentation of large packets to the network card. So DisturbPackets must forward packets that
-// are larger than the MTU or have an incomplete checksum.
+// The kernel leaves checksums and the segmentation of large packets to the network card. So
+// DisturbPackets must forward packets that are larger than the MTU or have an incomplete checksum.
 func TestDisturbPacketsForwardsLargeTransfers(t *testing.T) {
 	l := up(t, lab.Options{Name: "labpackets", NetworkOnly: true})
 	sent := bytes.Repeat([]byte("0123456789abcdef"), 1<<16)

@@ -13,11 +13,13 @@ import (
 	"time"
 )
 
-// The pod network is built like that of flannel. The pods of a node are on the bridge cni0. Each IP family has a VXLAN link, with the first address
-// of the node's pod range. For each other host, that link has a route, a neighbor and a forwarding entry. The host "control" takes part like a
+// The pod network is built like that of flannel. The pods of a node are on the bridge cni0. Each IP
+// family has a VXLAN link, with the first address of the node's pod range. For each other host,
+// that link has a route, a neighbor and a forwarding entry. The host "control" takes part like a
 // node without pods, because the API server connects to webhooks by pod IP.
 //
-// With Options.RoutedPods, each pod has a link of its own, and the routes to other nodes lead over the LAN.
+// With Options.RoutedPods, each pod has a link of its own, and the routes to other nodes lead over
+// the LAN.
 
 //go:embed podnetwork.sh
 var podNetworkScript string
@@ -40,8 +42,8 @@ func (l *Lab) tunnels() tunnels {
 	return tunnels{v4: "flannel.1", v6: "flannel-v6.1", port: TunnelPort}
 }
 
-// masquerade has flannel's rules for one IP family: pods leave their network with the address of the node, and the answer of a pod on another
-// node returns through the tunnel.
+// masquerade has flannel's rules for one IP family: pods leave their network with the address of
+// the node, and the answer of a pod on another node returns through the tunnel.
 const masquerade = `table %[1]s flannel
 flush table %[1]s flannel
 table %[1]s flannel {
@@ -60,7 +62,8 @@ func (l *Lab) HasRoutedPods() bool { return l.routedPods || l.surroundings.LikeC
 // podNetworkHosts lists the hosts that have an agent.
 func (l *Lab) podNetworkHosts() []Host { return append(l.NodeNames(), Control) }
 
-// podNetworkDir returns the directory with the files of a host's agent. On a node it is /run/lab/node/pod-network.
+// podNetworkDir returns the directory with the files of a host's agent. On a node it is
+// /run/lab/node/pod-network.
 func (l *Lab) podNetworkDir(host Host) string {
 	if host.IsNode() {
 		return filepath.Join(l.nodeDir(host), "pod-network")
@@ -68,7 +71,8 @@ func (l *Lab) podNetworkDir(host Host) string {
 	return filepath.Join(l.HostDir(host), "pod-network")
 }
 
-// createPodNetwork writes the files of all agents, and connects the hosts that are no nodes. A node runs its agent when it boots.
+// createPodNetwork writes the files of all agents, and connects the hosts that are no nodes. A node
+// runs its agent when it boots.
 func (l *Lab) createPodNetwork(ctx context.Context) error {
 	for _, host := range l.podNetworkHosts() {
 		if err := l.writeAgentFiles(host); err != nil {
@@ -196,7 +200,8 @@ func (l *Lab) cniPlugin() string {
 	return fmt.Sprintf(`"type": "bridge", "bridge": %q, "isGateway": true, "hairpinMode": true, "mtu": %d`, podBridge, mtu)
 }
 
-// MoveTunnel tells the other hosts that a node has another IPv4 address. A host that boots uses the original address again.
+// MoveTunnel tells the other hosts that a node has another IPv4 address. A host that boots uses the
+// original address again.
 func (l *Lab) MoveTunnel(ctx context.Context, node Host, to netip.Addr) error {
 	end := l.tunnels().endOf(node, l.tunnels().v4)
 	end.outer = to
@@ -210,8 +215,8 @@ func (l *Lab) MoveTunnel(ctx context.Context, node Host, to netip.Addr) error {
 	return failures
 }
 
-// DelayPodNetwork makes the agent of a node start late after each boot. Until then the node reaches no pods of other nodes, and starts only pods
-// with hostNetwork. Its Node is Ready all the same.
+// DelayPodNetwork makes the agent of a node start late after each boot. Until then the node reaches
+// no pods of other nodes, and starts only pods with hostNetwork. Its Node is Ready all the same.
 func (l *Lab) DelayPodNetwork(node Host, delay time.Duration) error {
 	if err := l.checkNode(node); err != nil {
 		return err
@@ -229,7 +234,8 @@ func (l *Lab) StopPodNetwork(node Host) error {
 
 var errGuestPodNetwork = errors.New("the lab cannot change the pod network of a running guest")
 
-// FailPodNetwork stops the agent of a node, and removes the node's tunnels and routes to the pods of other nodes.
+// FailPodNetwork stops the agent of a node, and removes the node's tunnels and routes to the pods
+// of other nodes.
 func (l *Lab) FailPodNetwork(ctx context.Context, node Host) error {
 	if l.isGuest(node) {
 		return errGuestPodNetwork
@@ -240,7 +246,8 @@ func (l *Lab) FailPodNetwork(ctx context.Context, node Host) error {
 	return l.removePodRoutes(ctx, node)
 }
 
-// StartPodNetwork reverts DelayPodNetwork, StopPodNetwork and FailPodNetwork. On a running node, it runs the agent.
+// StartPodNetwork reverts DelayPodNetwork, StopPodNetwork and FailPodNetwork. On a running node, it
+// runs the agent.
 func (l *Lab) StartPodNetwork(ctx context.Context, node Host) error {
 	if l.isGuest(node) {
 		return errGuestPodNetwork

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// Kill simulates a power cut: it disconnects all cables and kills all processes of a node. With a cable connected, the kernel
-// would still answer ARP requests and forward packets.
+// Kill simulates a power cut: it disconnects all cables and kills all processes of a node. With a
+// cable connected, the kernel would still answer ARP requests and forward packets.
 func (l *Lab) Kill(ctx context.Context, node Host) error {
 	if err := l.checkNode(node); err != nil {
 		return err
@@ -22,7 +22,8 @@ func (l *Lab) Kill(ctx context.Context, node Host) error {
 	return l.stopNode(node)
 }
 
-// PowerOff shuts a node down: it sends SIGTERM to all processes, waits for the pods, and then disconnects all cables.
+// PowerOff shuts a node down: it sends SIGTERM to all processes, waits for the pods, and then
+// disconnects all cables.
 func (l *Lab) PowerOff(ctx context.Context, node Host) error {
 	if err := l.checkNode(node); err != nil {
 		return err
@@ -56,7 +57,8 @@ func (l *Lab) awaitPodsGone(node Host, limit time.Duration) {
 	}
 }
 
-// runsPods reports whether the control groups of the node's pods have a process. On a light node it looks for light-kubelet, which exits last.
+// runsPods reports whether the control groups of the node's pods have a process. On a light node it
+// looks for light-kubelet, which exits last.
 func (st state) runsPods(node Host) bool {
 	for _, top := range st.Cgroups {
 		group := filepath.Join(top, string(node))
@@ -72,8 +74,8 @@ func (st state) runsPods(node Host) bool {
 	return false
 }
 
-// PowerOn connects the cables of a node, starts the node unless it is running, and waits until it is Ready. A node that starts has lost its rules, its
-// tracked connections and its pod network.
+// PowerOn connects the cables of a node, starts the node unless it is running, and waits until it
+// is Ready. A node that starts has lost its rules, its tracked connections and its pod network.
 func (l *Lab) PowerOn(ctx context.Context, node Host) error {
 	if err := l.checkNode(node); err != nil {
 		return err
@@ -100,8 +102,9 @@ func (l *Lab) PowerOn(ctx context.Context, node Host) error {
 	return l.awaitNodes(ctx, []Host{node}, started)
 }
 
-// resetKernel removes what the kernel of a machine loses with its power: the rules of nftables and iptables, tracked connections, and the links and
-// routes of the pod network. The kernel would remove the links of dead pods too, but only after a new pod may have got the same address.
+// resetKernel removes what the kernel of a machine loses with its power: the rules of nftables and
+// iptables, tracked connections, and the links and routes of the pod network. The kernel would
+// remove the links of dead pods too, but only after a new pod may have got the same address.
 func (l *Lab) resetKernel(ctx context.Context, node Host) error {
 	_, err := l.NetnsOnly().Exec(ctx, node, "sh", "-ec", `
 nft flush ruleset
@@ -117,7 +120,8 @@ func (l *Lab) checkNode(node Host) error {
 	return nil
 }
 
-// stopNode kills the unshare process of a node. The kernel then kills the node's PID 1 (--kill-child) and all other processes in the PID namespace.
+// stopNode kills the unshare process of a node. The kernel then kills the node's PID 1
+// (--kill-child) and all other processes in the PID namespace.
 func (l *Lab) stopNode(node Host) error {
 	st, err := l.store().load()
 	if err != nil {

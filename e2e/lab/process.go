@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Process identifies a process until the machine reboots. The start time distinguishes it from a later process with the
-// same PID.
+// Process identifies a process until the machine reboots. The start time distinguishes it from a
+// later process with the same PID.
 type Process struct {
 	PID   int    `json:"pid"`
 	Start uint64 `json:"start"` // clock ticks since boot, field 22 of /proc/PID/stat (proc(5))
@@ -45,8 +45,9 @@ func readStatus(pid int) (status, error) {
 	return parseStatus(string(stat))
 }
 
-// parseStatus reads the fields 3, 5, 20 and 22 of /proc/PID/stat. Field 2 is the program name in parentheses and may itself contain
-// spaces and parentheses, so fields are counted from the last closing parenthesis.
+// parseStatus reads the fields 3, 5, 20 and 22 of /proc/PID/stat. Field 2 is the program name in
+// parentheses and may itself contain spaces and parentheses, so fields are counted from the last
+// closing parenthesis.
 func parseStatus(stat string) (status, error) {
 	fields := strings.Fields(stat[strings.LastIndexByte(stat, ')')+1:])
 	if len(fields) < 20 {
@@ -148,7 +149,8 @@ func start(command *exec.Cmd, logFile string) (Process, error) {
 	return process, err
 }
 
-// members lists the processes in a network namespace. It leaves out the calling process, which may have threads there.
+// members lists the processes in a network namespace. It leaves out the calling process, which may
+// have threads there.
 func members(namespaceFile string) ([]Process, error) {
 	wanted, err := os.Stat(namespaceFile)
 	if err != nil {

@@ -95,7 +95,8 @@ func TestStartWritesLogFile(t *testing.T) {
 	}
 }
 
-// Stop must wait for the whole process group. OpenBGPD, for example, has several processes, and the others outlive the killed parent for a moment.
+// Stop must wait for the whole process group. OpenBGPD, for example, has several processes, and the
+// others outlive the killed parent for a moment.
 func TestGroup(t *testing.T) {
 	p, err := start(exec.Command("sh", "-c", "sleep 60 & wait"), t.TempDir()+"/x.log")
 	if err != nil {

@@ -10,8 +10,9 @@ import (
 	"syscall"
 )
 
-// With Options.Stacked, each node runs the control plane, as in most homelabs with three nodes. Each program of a node talks to the
-// API server of that node, and each API server to the etcd of that node. Pods reach any API server through the Service "kubernetes".
+// With Options.Stacked, each node runs the control plane, as in most homelabs with three nodes.
+// Each program of a node talks to the API server of that node, and each API server to the etcd of
+// that node. Pods reach any API server through the Service "kubernetes".
 
 var components = []string{Etcd, APIServer, ControllerManager, Scheduler}
 
@@ -23,8 +24,8 @@ func (l *Lab) controlPlaneHosts() []Host {
 	return l.NodeNames()
 }
 
-// apiServer returns the address and the port of the API server for clients outside the nodes. With a stacked control plane, that is the first
-// one that runs.
+// apiServer returns the address and the port of the API server for clients outside the nodes. With
+// a stacked control plane, that is the first one that runs.
 func (l *Lab) apiServer() string {
 	hosts := l.controlPlaneHosts()
 	i := slices.IndexFunc(hosts, func(h Host) bool {

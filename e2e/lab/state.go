@@ -12,12 +12,12 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/filelock"
 )
 
-// stateRoot contains one directory per lab. It must not be on tmpfs or overlayfs, because containerd stores image layers
-// below it.
+// stateRoot contains one directory per lab. It must not be on tmpfs or overlayfs, because
+// containerd stores image layers below it.
 const stateRoot = "/var/lib/herald-lab"
 
-// state records everything that a lab creates outside its directory. It is saved before anything is created, so that any
-// later program can clean up after a crash.
+// state records everything that a lab creates outside its directory. It is saved before anything is
+// created, so that any later program can clean up after a crash.
 type state struct {
 	Name        string            `json:"name"`
 	Nodes       int               `json:"nodes"`
@@ -42,7 +42,8 @@ type state struct {
 	Ready      bool               `json:"ready"`     // Up has completed
 }
 
-// store reads and writes the state of one lab. A file lock prevents concurrent changes by other programs.
+// store reads and writes the state of one lab. A file lock prevents concurrent changes by other
+// programs.
 type store struct {
 	dir string
 }

@@ -20,7 +20,8 @@ const (
 	Leaving Health = iota
 	// Down means that the API server of the node does not answer, or shuts down.
 	Down
-	// NotReady means that the API server answers, but fails its readiness check. It may be starting, or may have lost etcd.
+	// NotReady means that the API server answers, but fails its readiness check. It may be
+	// starting, or may have lost etcd.
 	NotReady
 	// Ready means that the API server passes its readiness check.
 	Ready
@@ -31,7 +32,8 @@ func (h Health) String() string {
 	return [...]string{"leaving", "down", "not ready", "ready"}[min(h, Ready)]
 }
 
-// SteadyTime is how long a Health must last to count as steady. If etcd loses its quorum, all API servers notice that within this time.
+// SteadyTime is how long a Health must last to count as steady. If etcd loses its quorum, all API
+// servers notice that within this time.
 const SteadyTime = 4 * time.Second
 
 // State is what a member publishes.
@@ -39,9 +41,11 @@ type State struct {
 	Health Health `json:"health"`
 	// Steady means that Health has not changed for SteadyTime.
 	Steady bool `json:"steady,omitempty"`
-	// Assigned means that another program has put the address on an interface of the node, so its kernel answers for the address.
+	// Assigned means that another program has put the address on an interface of the node, so its
+	// kernel answers for the address.
 	Assigned bool `json:"assigned,omitempty"`
-	// Owns means that the member considers itself the owner. If several do, the one with the highest Term has taken over last.
+	// Owns means that the member considers itself the owner. If several do, the one with the
+	// highest Term has taken over last.
 	Owns bool   `json:"owns,omitempty"`
 	Term uint32 `json:"term,omitempty"`
 	// Permit comes from the [Watch] of the member. No other member uses it.
@@ -73,7 +77,8 @@ func Members(all []ownership.Participant) []Member {
 	return out
 }
 
-// Inputs returns the function for ownership.Config.Inputs. The tolerance is how long the other nodes wait for this node while it is silent.
+// Inputs returns the function for ownership.Config.Inputs. The tolerance is how long the other
+// nodes wait for this node while it is silent.
 func Inputs(address netip.Addr, tolerance time.Duration) func([]ownership.Participant) []ownership.Event {
 	const name = "api-server"
 	return func(all []ownership.Participant) []ownership.Event {
@@ -83,7 +88,8 @@ func Inputs(address netip.Addr, tolerance time.Duration) func([]ownership.Partic
 			nodes = append(nodes, lb.Node{Name: p.Name})
 			advertisement.Nodes = append(advertisement.Nodes, p.Name)
 		}
-		// A node that has met no member yet would take the owner for a stranger, and defend the address against it.
+		// A node that has met no member yet would take the owner for a stranger, and defend the
+		// address against it.
 		alone := len(all) < 2
 		config := lb.Config{
 			Pools:            []lb.Pool{{Name: name, Ranges: []lb.Range{{First: address, Last: address}}, IgnoreConflicts: alone}},
@@ -102,10 +108,12 @@ func Inputs(address netip.Addr, tolerance time.Duration) func([]ownership.Partic
 	}
 }
 
-// mayElect reports whether a member may hold an election. Otherwise, it sees no owner and stays silent, until its [Watch] has asked the network.
+// mayElect reports whether a member may hold an election. Otherwise, it sees no owner and stays
+// silent, until its [Watch] has asked the network.
 //
-// An owner that has just been lost is replaced without asking, so that a failover takes no longer. But not if its node still answers pings, and
-// not by a node that is alone and cannot serve the clients well: that node has probably been cut off itself.
+// An owner that has just been lost is replaced without asking, so that a failover takes no longer.
+// But not if its node still answers pings, and not by a node that is alone and cannot serve the
+// clients well: that node has probably been cut off itself.
 func mayElect(self Member, others []Member) bool {
 	if self.Permit == Free || hasOwner(others) {
 		return true
@@ -126,7 +134,8 @@ func isAlone(others []Member) bool {
 //
 //  1. Only the healthiest members count. So some node owns the address even if no API server is ready.
 //  2. An owner that is not ready also counts, until it is clear that another API server does better.
-//  3. If the kernel of a node answers for the address, that node wins. Otherwise, two nodes would answer.
+//  3. If the kernel of a node answers for the address, that node wins. Otherwise, two nodes would
+//     answer.
 //  4. The present owner wins.
 func candidates(all []Member) []Member {
 	all = only(all, func(m Member) bool { return m.SpeakerUp })
@@ -156,10 +165,12 @@ func only(all []Member, wanted func(Member) bool) []Member {
 	return slices.DeleteFunc(slices.Clone(all), func(m Member) bool { return !wanted(m) })
 }
 
-// Elected returns the state after an election. "connected" is the result of [ownership.Machine.Connected].
+// Elected returns the state after an election. "connected" is the result of
+// [ownership.Machine.Connected].
 //
-// A node that is cut off elects itself if no machine answers for the address, because it cannot know that it is not the last one. It gets no term, so it
-// loses the address when it returns. An owner without a term gets one as soon as the others accept it.
+// A node that is cut off elects itself if no machine answers for the address, because it cannot
+// know that it is not the last one. It gets no term, so it loses the address when it returns. An
+// owner without a term gets one as soon as the others accept it.
 func (s State) Elected(wins, connected bool, others []Member) State {
 	accepted := !isAlone(others) && !hasOwner(others)
 	next := s.Term

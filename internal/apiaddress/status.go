@@ -16,10 +16,11 @@ type Status struct {
 	Why       string `json:"why,omitempty"`
 	// Members lists the nodes that answer, including this one.
 	Members []lb.NodeName `json:"members,omitempty"`
-	// Assigned is the field of [State]. Conflicts lists the MAC addresses of other machines that answer for the address.
+	// Assigned is the field of [State]. Conflicts lists the MAC addresses of other machines that
+	// answer for the address.
 	Assigned  bool     `json:"assigned,omitempty"`
 	Conflicts []string `json:"conflicts,omitempty"`
-	// Outsiders lists the MAC addresses of machines that answer for the address, and that this member does not hear as members. If Owner is
-	// empty, this member leaves the address to them.
+	// Outsiders lists the MAC addresses of machines that answer for the address, and that this
+	// member does not hear as members. If Owner is empty, this member leaves the address to them.
 	Outsiders []string `json:"outsiders,omitempty"`
 }

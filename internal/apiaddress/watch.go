@@ -10,9 +10,10 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// An outsider is a machine that answers ARP or NDP for the address, and that this member does not hear as a member. Mostly, it is the rightful owner,
-// behind a firewall or with another key. It may also be keepalived, or a printer. Anybody can send such frames. So a member with a running API server
-// gives up the address only after it has reached an API server at the outsider.
+// An outsider is a machine that answers ARP or NDP for the address, and that this member does not
+// hear as a member. Mostly, it is the rightful owner, behind a firewall or with another key. It may
+// also be keepalived, or a printer. Anybody can send such frames. So a member with a running API
+// server gives up the address only after it has reached an API server at the outsider.
 
 // Permit says whether a member may take or keep the address.
 type Permit uint8
@@ -26,26 +27,31 @@ const (
 	Free
 )
 
-// Unknown is the Health of an outsider that neither answers nor refuses a connection to the port of the API server.
+// Unknown is the Health of an outsider that neither answers nor refuses a connection to the port of
+// the API server.
 const Unknown = Leaving
 
 const (
 	// Before a claim, firstQueries queries must go unanswered, each for firstPause.
 	firstQueries, firstPause = 3, 60 * time.Millisecond
-	// restPause is the time between later queries, and outsiderPause the same while there is an outsider.
+	// restPause is the time between later queries, and outsiderPause the same while there is an
+	// outsider.
 	restPause, outsiderPause = time.Second, 500 * time.Millisecond
 	// An outsider is gone after missedQueries.
 	missedQueries = 4
 	// decoyQueries is how often a new outsider gets the chance to show that it is a proxy.
 	decoyQueries = 4
-	// An owner gives way to an outsider that has answered for shortPatience. By then, the frames of a previous owner have ended, and a rival has
-	// noticed that it has to fetch the clients. Of two lone owners that are equally healthy, the one with the higher MAC address waits for longPatience.
+	// An owner gives way to an outsider that has answered for shortPatience. By then, the frames of
+	// a previous owner have ended, and a rival has noticed that it has to fetch the clients. Of two
+	// lone owners that are equally healthy, the one with the higher MAC address waits for
+	// longPatience.
 	shortPatience, longPatience = 1500 * time.Millisecond, 5 * time.Second
 	// maxMachines limits the outsiders, and the proxies.
 	maxMachines = 16
 )
 
-// Watch asks the network who answers for the address, and decides about the [Permit] of one member. The zero value knows nothing.
+// Watch asks the network who answers for the address, and decides about the [Permit] of one member.
+// The zero value knows nothing.
 type Watch struct {
 	permit Permit
 	// queries counts the queries since the member began to ask. "due" is the time of the next.
@@ -54,7 +60,8 @@ type Watch struct {
 
 	outsiders map[lb.MAC]*outsider
 	proxies   []lb.MAC
-	// theirs is the health of the API server behind the outsiders since the time theirsSince. That time is 0 before the first check.
+	// theirs is the health of the API server behind the outsiders since the time theirsSince. That
+	// time is 0 before the first check.
 	theirs      Health
 	theirsSince ownership.Time
 }
@@ -78,7 +85,8 @@ type Situation struct {
 // Orders is what a member has to do.
 type Orders struct {
 	Permit Permit
-	// Query asks for a query for the address, and then for a call of [Watch.Asked]. Decoy adds one for the node's own address, which only a proxy answers.
+	// Query asks for a query for the address, and then for a call of [Watch.Asked]. Decoy adds one
+	// for the node's own address, which only a proxy answers.
 	Query, Decoy bool
 	// Check asks for a call of [Watch.Checked].
 	Check bool
@@ -119,7 +127,8 @@ func (w *Watch) Forget(isMember func(lb.MAC) bool) {
 	maps.DeleteFunc(w.outsiders, func(mac lb.MAC, _ *outsider) bool { return isMember(mac) })
 }
 
-// Checked records the health of the API server that a connection to the address reaches on another machine.
+// Checked records the health of the API server that a connection to the address reaches on another
+// machine.
 func (w *Watch) Checked(now ownership.Time, h Health) {
 	if h != w.theirs || w.theirsSince == 0 {
 		w.theirs = h

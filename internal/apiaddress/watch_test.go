@@ -12,11 +12,13 @@ import (
 type machine struct {
 	State
 	watch Watch
-	// fixed means that the machine always answers. A proxy also answers for decoys. An isolated machine neither sends nor receives.
+	// fixed means that the machine always answers. A proxy also answers for decoys. An isolated
+	// machine neither sends nor receives.
 	fixed, proxy, isolated bool
 	// company is whom the member hears by gossip.
 	company []Member
-	// moves counts how often the member has taken or lost the address, and "announced" its orders to announce.
+	// moves counts how often the member has taken or lost the address, and "announced" its orders
+	// to announce.
 	moves, announced int
 }
 

@@ -44,7 +44,8 @@ func (nullTransport) link() int                                 { return 0 }
 func (nullTransport) reflect([]byte, netip.AddrPort, int) error { return nil }
 func (nullTransport) close()                                    {}
 
-// speakerWithSessions returns a speaker whose sessions are up. It also returns one of these sessions, and a packet for that session.
+// speakerWithSessions returns a speaker whose sessions are up. It also returns one of these
+// sessions, and a packet for that session.
 func speakerWithSessions(count int) (*speaker, *session, *arrival) {
 	s := newSpeaker(nullTransport{}, rand.New(rand.NewPCG(1, 1)))
 	s.now = time.Now()

@@ -17,18 +17,20 @@ import (
 	"github.com/herald-lb/herald/internal/net/rawpacket"
 )
 
-// reflectedTTL is the TTL with which this process returns a peer's echo packets. FRR sends its echo packets to our address, and expects
-// them back with this TTL. All versions of FRR do this over IPv6, and versions before 9 also over IPv4. We receive these packets on a UDP socket.
+// reflectedTTL is the TTL with which this process returns a peer's echo packets. FRR sends its echo
+// packets to our address, and expects them back with this TTL. All versions of FRR do this over
+// IPv6, and versions before 9 also over IPv4. We receive these packets on a UDP socket.
 const reflectedTTL = 254
 
 // echoSender is the echo socket of one session.
 //
-// The peer's kernel has to forward our echo packets back to us (RFC 5881 section 4). So the destination IP address is our own, and
-// the destination MAC address is the peer's. With a UDP socket, our kernel would deliver the packet locally. Our kernel would also drop the
-// returned packet, because the source is our own address. A packet socket avoids both problems.
+// The peer's kernel has to forward our echo packets back to us (RFC 5881 section 4). So the
+// destination IP address is our own, and the destination MAC address is the peer's. With a UDP
+// socket, our kernel would deliver the packet locally. Our kernel would also drop the returned
+// packet, because the source is our own address. A packet socket avoids both problems.
 //
-// RFC 5881 prefers a source address from another subnet, which avoids ICMP redirects. We use our own address, because
-// routers with reverse path filtering drop packets from another subnet.
+// RFC 5881 prefers a source address from another subnet, which avoids ICMP redirects. We use our
+// own address, because routers with reverse path filtering drop packets from another subnet.
 type echoSender struct {
 	kernel   *kernel
 	own      *listener // receives our echo packets; nil without echoMode
@@ -95,7 +97,8 @@ func (e *echoSender) send(payload []byte) error {
 // resolveEvery is the interval between lookups of the peer's MAC address, which may change.
 const resolveEvery = time.Second
 
-// resolve looks up the peer's MAC address in the neighbor table. The session's control packets keep that entry from expiring.
+// resolve looks up the peer's MAC address in the neighbor table. The session's control packets keep
+// that entry from expiring.
 func (e *echoSender) resolve(now time.Time) error {
 	if now.Sub(e.resolved) < resolveEvery {
 		return nil
@@ -129,7 +132,8 @@ func (e *echoSender) close() {
 	e.kernel.release(e.peer, e.address)
 }
 
-// The headers of an echo packet: IPv4 without options (RFC 791) or IPv6 without extensions (RFC 8200), and UDP (RFC 768).
+// The headers of an echo packet: IPv4 without options (RFC 791) or IPv6 without extensions (RFC
+// 8200), and UDP (RFC 768).
 const (
 	ipv4Length = 20
 	ipv6Length = 40
@@ -143,7 +147,8 @@ func ipLength(ipv6 bool) int {
 	return ipv4Length
 }
 
-// appendEchoPacket writes an echo packet into the empty buffer b. The source and the destination are both our own address.
+// appendEchoPacket writes an echo packet into the empty buffer b. The source and the destination
+// are both our own address.
 func appendEchoPacket(b []byte, own netip.Addr, payload []byte) []byte {
 	length := uint16(udpLength + len(payload))
 	if own.Is6() {
@@ -177,8 +182,9 @@ func (a *arrival) unwrapEcho(ipv6 bool) bool {
 	return true
 }
 
-// echoFilter accepts packets that look like our own echo packets. Such a packet goes to UDP port 3785, and its source equals its destination.
-// It is not a fragment, and has no IPv4 options or IPv6 extension headers.
+// echoFilter accepts packets that look like our own echo packets. Such a packet goes to UDP port
+// 3785, and its source equals its destination. It is not a fragment, and has no IPv4 options or
+// IPv6 extension headers.
 func echoFilter(ipv6 bool) []bpf.Instruction {
 	// The offsets of the protocol and of the source address in the IP header.
 	protocol, addresses := uint32(9), uint32(12)

@@ -6,8 +6,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// fsm implements the protocol for one session. It holds the state variables of RFC 5880 section 6.8.1 and the timers.
-// It does no I/O and reads no clock. Its methods return what the caller has to do.
+// fsm implements the protocol for one session. It holds the state variables of RFC 5880 section
+// 6.8.1 and the timers. It does no I/O and reads no clock. Its methods return what the caller has
+// to do.
 type fsm struct {
 	profile lb.BFDProfile
 	random  func() float64
@@ -74,9 +75,10 @@ func newFSM(profile lb.BFDProfile, discriminator uint32, random func() float64, 
 	return f
 }
 
-// configure changes the profile of a running session. While the session is up, a Poll Sequence announces the
-// new intervals. A longer transmit interval or a shorter receive interval could cause a false timeout,
-// so these two changes take effect only when the peer has confirmed them (RFC 5880 section 6.8.3).
+// configure changes the profile of a running session. While the session is up, a Poll Sequence
+// announces the new intervals. A longer transmit interval or a shorter receive interval could cause
+// a false timeout, so these two changes take effect only when the peer has confirmed them (RFC 5880
+// section 6.8.3).
 func (f *fsm) configure(profile lb.BFDProfile, now time.Time) {
 	f.profile = profile
 	if f.state == stateUp {
@@ -89,7 +91,8 @@ func (f *fsm) configure(profile lb.BFDProfile, now time.Time) {
 	f.updateTimers(now)
 }
 
-// advertiseIntervals sets the intervals for the current state. They take effect immediately, without a confirmation from the peer.
+// advertiseIntervals sets the intervals for the current state. They take effect immediately,
+// without a confirmation from the peer.
 func (f *fsm) advertiseIntervals() {
 	f.desiredMinTx.set(desiredMinTx(f.state, f.profile.TransmitInterval), false)
 	f.requiredMinRx.set(f.profile.ReceiveInterval, false)
@@ -125,8 +128,9 @@ func (f *fsm) receiveEcho(now time.Time) {
 	}
 }
 
-// tick handles the timers that have expired. Call it only after f.receive has processed every packet that arrived before the given time.
-// Otherwise, a delay in this process makes the peer seem silent.
+// tick handles the timers that have expired. Call it only after f.receive has processed every
+// packet that arrived before the given time. Otherwise, a delay in this process makes the peer seem
+// silent.
 func (f *fsm) tick(now time.Time) action {
 	var do action
 	if reached(f.detectionExpires(), now) {
@@ -200,8 +204,8 @@ func (f *fsm) updateTimers(now time.Time) {
 	}
 }
 
-// controlSent schedules the next control packet after one was sent. Do not call it for packets with the Final bit: they are answers, and do
-// not affect the schedule.
+// controlSent schedules the next control packet after one was sent. Do not call it for packets with
+// the Final bit: they are answers, and do not affect the schedule.
 func (f *fsm) controlSent(now time.Time) {
 	due := now
 	if reached(f.control.next, now) {
@@ -248,7 +252,8 @@ func (f *fsm) detectionTime() time.Duration {
 	return detectionTime(f.peer.multiplier, f.requiredMinRx.current, f.peer.desiredMinTx)
 }
 
-// detectionExpires returns the time at which the Detection Time expires, or zero if that timer is not running.
+// detectionExpires returns the time at which the Detection Time expires, or zero if that timer is
+// not running.
 func (f *fsm) detectionExpires() time.Time {
 	if f.received.IsZero() {
 		return time.Time{}
@@ -260,8 +265,8 @@ func (f *fsm) echoInterval() time.Duration {
 	return max(f.profile.EchoInterval, f.peer.requiredMinEchoRx)
 }
 
-// echoExpires returns the time at which the Echo function fails unless an echo returns (RFC 5880 section 6.8.5). It returns zero while the
-// Echo function is not active.
+// echoExpires returns the time at which the Echo function fails unless an echo returns (RFC 5880
+// section 6.8.5). It returns zero while the Echo function is not active.
 func (f *fsm) echoExpires() time.Time {
 	if !f.echo.active {
 		return time.Time{}

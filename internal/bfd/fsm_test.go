@@ -38,7 +38,8 @@ func (h *harness) receive(st state, changes ...func(*packet)) action {
 	return h.send(h.f.receive(&p, h.now))
 }
 
-// send pretends to send the packets that the state machine asks for, so that the state machine schedules the next packets.
+// send pretends to send the packets that the state machine asks for, so that the state machine
+// schedules the next packets.
 func (h *harness) send(do action) action {
 	if do&transmit != 0 {
 		h.f.controlSent(h.now)

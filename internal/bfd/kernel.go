@@ -23,7 +23,8 @@ const (
 	multiHopPort  = 4784
 )
 
-// kernel is the transport used in production. One thread polls all sockets, so that an arriving packet wakes that thread directly.
+// kernel is the transport used in production. One thread polls all sockets, so that an arriving
+// packet wakes that thread directly.
 type kernel struct {
 	wakeup    int // an eventfd, open until the process ends
 	listeners map[listenerKey]*listener
@@ -73,8 +74,8 @@ func (k *kernel) filtered() uint64 {
 	return drops
 }
 
-// listenerKey identifies a listener. There is one listener for each kind, IP family and device. For our own echo packets, the device
-// is a link. For all other packets, it is a VRF.
+// listenerKey identifies a listener. There is one listener for each kind, IP family and device. For
+// our own echo packets, the device is a link. For all other packets, it is a VRF.
 type listenerKey struct {
 	kind   kind
 	ipv6   bool
@@ -96,8 +97,9 @@ type listener struct {
 	arrival arrival
 }
 
-// listen returns the listener for the packets of a router. It opens the listener if no session uses it yet. If the device of an open listener
-// was replaced, the listener gets a new socket, which all its sessions use from then on.
+// listen returns the listener for the packets of a router. It opens the listener if no session uses
+// it yet. If the device of an open listener was replaced, the listener gets a new socket, which all
+// its sessions use from then on.
 func (k *kernel) listen(key listenerKey, router netip.Addr) (*listener, error) {
 	l := k.listeners[key]
 	if l == nil {
@@ -160,8 +162,8 @@ func (k *kernel) updatePolled() {
 	}
 }
 
-// isStale reports whether the listener's device was deleted. A new device with the same name does not help, because the kernel does not
-// bind the socket to the new device.
+// isStale reports whether the listener's device was deleted. A new device with the same name does
+// not help, because the kernel does not bind the socket to the new device.
 func (l *listener) isStale() bool {
 	if l.device == "" {
 		return false
@@ -205,9 +207,9 @@ func (l *listener) open(samePort []int) (err error) {
 	return fmt.Errorf("listen on UDP port %d: %w", l.port(), err)
 }
 
-// bindShared binds a socket to a port that our listeners on other devices already use. Linux allows this
-// only if all these sockets have SO_REUSEADDR. The option is set only during the bind, so that another daemon
-// cannot share the port later and silently take our packets.
+// bindShared binds a socket to a port that our listeners on other devices already use. Linux allows
+// this only if all these sockets have SO_REUSEADDR. The option is set only during the bind, so that
+// another daemon cannot share the port later and silently take our packets.
 func bindShared(fd int, samePort []int, address netip.AddrPort) error {
 	share := func(value int) (err error) {
 		if len(samePort) == 0 {
@@ -221,8 +223,9 @@ func bindShared(fd int, samePort []int, address netip.AddrPort) error {
 	return errors.Join(share(1), unix.Bind(fd, sockaddr(address, 0)), share(0))
 }
 
-// maxQueued is the number of packets that fit into the receive buffer. The kernel allocates twice the requested size, and a short packet
-// takes 768 bytes. listener.receive reads at most maxQueued packets per call, so that we keep sending during a flood.
+// maxQueued is the number of packets that fit into the receive buffer. The kernel allocates twice
+// the requested size, and a short packet takes 768 bytes. listener.receive reads at most maxQueued
+// packets per call, so that we keep sending during a flood.
 const maxQueued = 2 * receiveBuffer / 768
 
 func (l *listener) receive(handle func(*arrival)) {
@@ -249,8 +252,8 @@ func (l *listener) updateFilter() error {
 	return rawpacket.SetFilter(l.fd, receiveFilter(l.listenerKey, l.routers))
 }
 
-// kernelDrops returns how many packets the kernel has dropped, nearly all because of receiveFilter: see SK_MEMINFO_DROPS
-// in linux/sock_diag.h.
+// kernelDrops returns how many packets the kernel has dropped, nearly all because of receiveFilter:
+// see SK_MEMINFO_DROPS in linux/sock_diag.h.
 func (l *listener) kernelDrops() uint64 {
 	var info [unix.SK_MEMINFO_VARS]uint32
 	if l.kind != returnedEcho {
@@ -292,7 +295,8 @@ func (a *arrival) readControls(b []byte) {
 	}
 }
 
-// openControl opens the socket that sends the session's control packets, and adds the session to the matching listener.
+// openControl opens the socket that sends the session's control packets, and adds the session to
+// the matching listener.
 func (k *kernel) openControl(s lb.BFDSession) (controlSocket, error) {
 	key := listenerKey{kind: singleHop, ipv6: s.Peer.Is6(), device: s.VRF}
 	if s.MultiHop {

@@ -18,7 +18,8 @@ func is(status lb.BFDStatus) func(lb.BFDState) bool {
 	return func(s lb.BFDState) bool { return s.Status == status }
 }
 
-// singleHopSessions returns the different ways to configure a single-hop session. Each entry has the sessions of both ends.
+// singleHopSessions returns the different ways to configure a single-hop session. Each entry has
+// the sessions of both ends.
 func singleHopSessions(w *world) map[string][2]lb.BFDSession {
 	leftLocal, rightLocal := w.linkLocal(0, "r0"), w.linkLocal(1, "l0")
 	profile := profileOf(100*ms, 3)
@@ -168,7 +169,8 @@ func TestLocalAddressIsAddedLater(t *testing.T) {
 	left.awaitStatus(address(0, 2), lb.BFDUp)
 }
 
-// The kernel does not bind the sockets of a deleted link to a new link with the same name, so the session has to open new sockets.
+// The kernel does not bind the sockets of a deleted link to a new link with the same name, so the
+// session has to open new sockets.
 func TestLinkIsDeletedAndCreated(t *testing.T) {
 	w := newWorld(t, 2)
 	left, right := w.start(0), w.start(1)
@@ -185,7 +187,8 @@ func TestLinkIsDeletedAndCreated(t *testing.T) {
 	right.awaitStatus(address(0, 1), lb.BFDUp)
 }
 
-// Sessions in one VRF share the receiving sockets. In this test, an ordinary link acts as the VRF device.
+// Sessions in one VRF share the receiving sockets. In this test, an ordinary link acts as the VRF
+// device.
 func TestVRFIsDeletedAndCreated(t *testing.T) {
 	w := newWorld(t, 2)
 	left, right := w.start(0), w.start(1)
@@ -242,8 +245,9 @@ func (h *host) up() (n int) {
 	return n
 }
 
-// startMany starts two hosts with many sessions between them. Each session has its own pair of addresses. More than 25 addresses
-// on each side could exceed the neighbor table (net.ipv4.neigh.default.gc_thresh3).
+// startMany starts two hosts with many sessions between them. Each session has its own pair of
+// addresses. More than 25 addresses on each side could exceed the neighbor table
+// (net.ipv4.neigh.default.gc_thresh3).
 func (w *world) startMany(count int, profile lb.BFDProfile) (left, right *host) {
 	w.t.Helper()
 	for i := range 25 {

@@ -10,8 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A packet with a TTL below 255 came from behind a router, so it may be forged. A session can use only packets from the configured routers.
-// This test uses free ports on the loopback link, and needs no privileges.
+// A packet with a TTL below 255 came from behind a router, so it may be forged. A session can use
+// only packets from the configured routers. This test uses free ports on the loopback link, and
+// needs no privileges.
 func TestKernelDropsPacketsThatNoSessionCanUse(t *testing.T) {
 	for name, tt := range map[string]struct {
 		local       netip.Addr

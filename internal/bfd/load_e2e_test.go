@@ -17,7 +17,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// These benchmarks measure sessions between two hosts. One operation is one second: -benchtime 60x runs for a minute.
+// These benchmarks measure sessions between two hosts. One operation is one second: -benchtime 60x
+// runs for a minute.
 
 func BenchmarkFiveHundredSessions(b *testing.B) {
 	w := newWorld(b, 2)
@@ -28,8 +29,9 @@ func BenchmarkFiveHundredSessions(b *testing.B) {
 	measure(b, w, left, right)
 }
 
-// Other processes keep all CPUs busy, and the test process, which reads the reports, produces garbage. Threads without
-// real-time priority have to wait for a CPU, as in a pod with a small CPU request. Sessions must not depend on such threads.
+// Other processes keep all CPUs busy, and the test process, which reads the reports, produces
+// garbage. Threads without real-time priority have to wait for a CPU, as in a pod with a small CPU
+// request. Sessions must not depend on such threads.
 func BenchmarkFastSessionsOnABusyNode(b *testing.B) {
 	w := newWorld(b, 2)
 	left, right := w.startMany(20, profileOf(50*ms, 3))
@@ -102,7 +104,8 @@ func measure(b *testing.B, w *world, hosts ...*host) {
 	b.ReportMetric(float64(memory)/(1<<20), "MB")
 }
 
-// usage returns the CPU time and memory of the first host's BFD process, see proc_pid_stat(5). A clock tick is 10 ms.
+// usage returns the CPU time and memory of the first host's BFD process, see proc_pid_stat(5). A
+// clock tick is 10 ms.
 func (w *world) usage(b *testing.B) (cpu time.Duration, memory int) {
 	b.Helper()
 	pid := strings.Fields(w.run("ip netns pids " + w.hosts[0]))[0]

@@ -21,7 +21,8 @@ import (
 // network connects the transports of several speakers, for tests in a synctest bubble.
 type network struct {
 	random *rand.Rand
-	// Each packet is delayed by a time from n.delay to n.delay+n.jitter, so packets may overtake each other.
+	// Each packet is delayed by a time from n.delay to n.delay+n.jitter, so packets may overtake
+	// each other.
 	delay, jitter time.Duration
 	// loss is the share of lost packets. At most maxBurst packets in a row are lost in one direction.
 	loss     float64
@@ -167,7 +168,8 @@ func (n *node) set(change func(*node)) {
 	change(n)
 }
 
-// errorOfSocket returns why a socket cannot send, or nil. The argument is the value of n.links when the socket was opened.
+// errorOfSocket returns why a socket cannot send, or nil. The argument is the value of n.links when
+// the socket was opened.
 func (n *node) errorOfSocket(opened int) error {
 	n.network.mu.Lock()
 	defer n.network.mu.Unlock()
@@ -212,7 +214,8 @@ func (s *nodeSocket) close() {
 	}
 }
 
-// runner is a running speaker. The Process receives the speaker's reports directly, without a child process.
+// runner is a running speaker. The Process receives the speaker's reports directly, without a child
+// process.
 type runner struct {
 	*Process
 	speaker *speaker

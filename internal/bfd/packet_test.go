@@ -8,7 +8,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// The packet "valid" has a different value in each field. validBytes is its encoding according to RFC 5880 section 4.1.
+// The packet "valid" has a different value in each field. validBytes is its encoding according to
+// RFC 5880 section 4.1.
 var (
 	valid = packet{
 		diagnostic: diagNeighborDown, state: stateInit, poll: true, demand: true, multiplier: 5,

@@ -40,8 +40,9 @@ type Process struct {
 	drops    map[string]uint64
 }
 
-// NewProcess returns a Process. The given command starts the child process, which must call [Serve]. The Process calls onChange when a session
-// comes up or goes down. [Process.States] shows the change before that call. The Process handles the next change only after onChange returns.
+// NewProcess returns a Process. The given command starts the child process, which must call
+// [Serve]. The Process calls onChange when a session comes up or goes down. [Process.States] shows
+// the change before that call. The Process handles the next change only after onChange returns.
 func NewProcess(logger log.Logger, command []string, onChange func(lb.BFDKey, lb.BFDState)) *Process {
 	return &Process{
 		logger:        logger,
@@ -52,8 +53,9 @@ func NewProcess(logger log.Logger, command []string, onChange func(lb.BFDKey, lb
 	}
 }
 
-// Set replaces the wanted sessions. Existing sessions keep running, and negotiate a changed profile with the peer. A session that is no
-// longer wanted sends AdminDown to the peer. Set never blocks. The caller must not change the slice afterwards, because Set keeps it.
+// Set replaces the wanted sessions. Existing sessions keep running, and negotiate a changed profile
+// with the peer. A session that is no longer wanted sends AdminDown to the peer. Set never blocks.
+// The caller must not change the slice afterwards, because Set keeps it.
 func (p *Process) Set(sessions []lb.BFDSession) {
 	p.wanted.Store(&sessions)
 	p.wantedChanged.Notify()
@@ -88,7 +90,8 @@ func (p *Process) Stats() Stats {
 // restartAfter is the pause between the exit of the child process and its restart.
 const restartAfter = time.Second
 
-// Start runs the child process until ctx ends. The child process starts only when the first session is wanted.
+// Start runs the child process until ctx ends. The child process starts only when the first session
+// is wanted.
 func (p *Process) Start(ctx context.Context) error {
 	for {
 		select {
@@ -111,8 +114,8 @@ func (p *Process) Start(ctx context.Context) error {
 	}
 }
 
-// forget removes the sessions of a child process that has ended. Start calls it if no session is wanted, because then no new child
-// starts, and no report replaces the old sessions.
+// forget removes the sessions of a child process that has ended. Start calls it if no session is
+// wanted, because then no new child starts, and no report replaces the old sessions.
 func (p *Process) forget() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -122,8 +125,9 @@ func (p *Process) forget() {
 	}
 }
 
-// run starts the child process and exchanges sessions and reports with it until the child ends. To shut the child down, run closes
-// the child's standard input. A child that does not exit in time is killed.
+// run starts the child process and exchanges sessions and reports with it until the child ends. To
+// shut the child down, run closes the child's standard input. A child that does not exit in time is
+// killed.
 func (p *Process) run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -234,8 +238,8 @@ func (p *Process) notify(key lb.BFDKey, old, state lb.BFDState) {
 	}
 }
 
-// lost marks all sessions as Down after the child process has ended. The paths may still work, so onChange
-// is not called.
+// lost marks all sessions as Down after the child process has ended. The paths may still work, so
+// onChange is not called.
 func (p *Process) lost(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -46,9 +46,11 @@ func (s *speaker) handleControl(a *arrival) drop {
 	return accepted
 }
 
-// find returns the session of a packet. It searches by our discriminator, or by the addresses if the peer does not know the discriminator yet
-// (RFC 5880 section 6.8.6, RFC 5881 section 3, RFC 5883 section 4). The addresses have to match even if the discriminator matches. The RFCs do not
-// require this check, but it stops an attacker who has guessed the discriminator but sends from another address.
+// find returns the session of a packet. It searches by our discriminator, or by the addresses if
+// the peer does not know the discriminator yet (RFC 5880 section 6.8.6, RFC 5881 section 3, RFC
+// 5883 section 4). The addresses have to match even if the discriminator matches. The RFCs do not
+// require this check, but it stops an attacker who has guessed the discriminator but sends from
+// another address.
 func (s *speaker) find(discriminator uint32, a *arrival) (*session, drop) {
 	if discriminator != 0 {
 		session := s.byDiscriminator[discriminator]
@@ -80,8 +82,9 @@ func (s *speaker) handleReturnedEcho(a *arrival) drop {
 	return accepted
 }
 
-// handlePeerEcho returns an echo packet to the peer that sent it. Only FRR needs this: see echo.go. A TTL of 255 proves that the peer is one
-// hop away. We send the packet back with TTL 254, so that two nodes cannot return the same packet to each other forever.
+// handlePeerEcho returns an echo packet to the peer that sent it. Only FRR needs this: see echo.go.
+// A TTL of 255 proves that the peer is one hop away. We send the packet back with TTL 254, so that
+// two nodes cannot return the same packet to each other forever.
 func (s *speaker) handlePeerEcho(a *arrival) drop {
 	if a.ttl != 255 {
 		return dropTTL

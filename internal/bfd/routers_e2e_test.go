@@ -70,7 +70,8 @@ func (r *router) setOwner(name string) {
 	}
 }
 
-// accepts returns a function that reports whether a daemon accepts connections. The socket file appears a little before the daemon is ready.
+// accepts returns a function that reports whether a daemon accepts connections. The socket file
+// appears a little before the daemon is ready.
 func (r *router) accepts(socket string) func() bool {
 	return func() bool {
 		conn, err := net.Dial("unix", filepath.Join(r.dir, socket))
@@ -191,7 +192,8 @@ func TestFRR(t *testing.T) {
 			h := w.start(0)
 			h.Set([]lb.BFDSession{session})
 			h.awaitStatus(session.Peer, lb.BFDUp)
-			// The longer interval wins. Herald sends every max(120, FRR's 100) ms, and FRR sends every max(200, Herald's 150) ms.
+			// The longer interval wins. Herald sends every max(120, FRR's 100) ms, and FRR sends
+			// every max(200, Herald's 150) ms.
 			h.await(session.Peer, "negotiated", func(s lb.BFDState) bool {
 				return s.TransmitInterval == 120*ms && s.DetectionTime == 5*200*ms
 			})
@@ -262,8 +264,8 @@ func testChangesWithFRR(t *testing.T, h *host, r *router, session lb.BFDSession,
 	t.Logf("detected after %s, with a Detection Time of %s", h.newChanges()[0].at.Sub(killed), detection)
 }
 
-// Herald has to return FRR's echo packets, even without echoMode. FRR always needs this over IPv6, and before version 9 also over IPv4.
-// Herald's own echo packets are forwarded by the router's kernel.
+// Herald has to return FRR's echo packets, even without echoMode. FRR always needs this over IPv6,
+// and before version 9 also over IPv4. Herald's own echo packets are forwarded by the router's kernel.
 func TestFRREcho(t *testing.T) {
 	for name, tt := range map[string]struct {
 		peer       string

@@ -24,7 +24,8 @@ type session struct {
 
 	ttlProblem string // set while all of the peer's packets are dropped because their TTL is too low
 
-	// removeAt is zero while the session is wanted. A session that is no longer wanted sends AdminDown to the peer until removeAt.
+	// removeAt is zero while the session is wanted. A session that is no longer wanted sends
+	// AdminDown to the peer until removeAt.
 	removeAt time.Time
 
 	due   time.Time // when to call speaker.serve next; zero means never
@@ -35,14 +36,16 @@ type session struct {
 }
 
 const (
-	// reopenAfter is the shortest time between two attempts to open sockets. After a link comes back, a session may have to wait this long.
+	// reopenAfter is the shortest time between two attempts to open sockets. After a link comes
+	// back, a session may have to wait this long.
 	reopenAfter = 250 * time.Millisecond
 	// renewAfter is the interval at which a session replaces its sockets while it is not up.
 	renewAfter = 10 * time.Second
 )
 
-// openTime returns when to open or replace sockets. A session that is not up gets new sockets at intervals, because a broken socket does
-// not always return an error. For example, a receiving socket stays silent after its VRF was deleted and created again.
+// openTime returns when to open or replace sockets. A session that is not up gets new sockets at
+// intervals, because a broken socket does not always return an error. For example, a receiving
+// socket stays silent after its VRF was deleted and created again.
 func (s *session) openTime() time.Time {
 	if s.fsm.state == stateUp || s.removed() {
 		return s.openAt
@@ -50,8 +53,9 @@ func (s *session) openTime() time.Time {
 	return earliest(s.openAt, s.opened.Add(renewAfter))
 }
 
-// openSockets replaces the sockets that have failed, and opens the missing sockets. After any error, a socket counts as failed.
-// A recreated link needs a new socket, but no single error identifies that case: the error depends on the IP family and the routes.
+// openSockets replaces the sockets that have failed, and opens the missing sockets. After any
+// error, a socket counts as failed. A recreated link needs a new socket, but no single error
+// identifies that case: the error depends on the IP family and the routes.
 func (s *session) openSockets(t transport, now time.Time) {
 	controlFailed, echoFailed := s.controlErr != nil, s.echoErr != nil
 	if controlFailed || s.fsm.state != stateUp {
@@ -71,8 +75,8 @@ func (s *session) openSockets(t transport, now time.Time) {
 	s.fsm.echo.returning = s.echo != nil
 	s.fsm.echo.available = s.echo != nil && s.config.Profile.EchoMode
 	s.reopenAfterError(now)
-	// Send a packet now to test the new socket. Otherwise, a lasting send error would disappear from the reported state with each new socket,
-	// and return with the next packet.
+	// Send a packet now to test the new socket. Otherwise, a lasting send error would disappear
+	// from the reported state with each new socket, and return with the next packet.
 	if controlFailed && s.controlErr == nil && s.fsm.periodic() {
 		s.sendControl(false, now)
 	}
@@ -81,8 +85,8 @@ func (s *session) openSockets(t transport, now time.Time) {
 	}
 }
 
-// openEcho opens the sockets for echo packets. Without echoMode, a failure is not an error: the session then does not offer to return
-// the peer's echo packets.
+// openEcho opens the sockets for echo packets. Without echoMode, a failure is not an error: the
+// session then does not offer to return the peer's echo packets.
 func (s *session) openEcho(t transport) {
 	echo, err := t.openEcho(s.config, s.control)
 	if err == nil {
@@ -160,12 +164,14 @@ func (s *session) sendEcho(now time.Time) {
 	s.reopenAfterError(now)
 }
 
-// accepts reports whether a control packet matches the session: single-hop or multihop, VRF, link and addresses.
+// accepts reports whether a control packet matches the session: single-hop or multihop, VRF, link
+// and addresses.
 func (s *session) accepts(a *arrival) bool {
 	return s.config.MultiHop == (a.kind == multiHop) && s.control != nil && s.matches(a)
 }
 
-// matches reports whether a packet has the session's VRF, link and addresses. The control socket must be open.
+// matches reports whether a packet has the session's VRF, link and addresses. The control socket
+// must be open.
 func (s *session) matches(a *arrival) bool {
 	link := s.control.link()
 	samePath := s.config.VRF == a.vrf && (link == 0 || link == a.link)
@@ -177,8 +183,9 @@ func (s *session) matches(a *arrival) bool {
 // acceptsTTL reports whether a packet of a multihop session has passed few enough routers.
 func (s *session) acceptsTTL(ttl int) bool { return ttl >= s.config.Profile.MinimumTTL }
 
-// recordTTL records the TTL of a packet of a multihop session. If the TTL of all packets of the peer is too low, the session reports that as
-// its problem. If it is too low only in some packets, the session reports nothing, because those packets may be forged.
+// recordTTL records the TTL of a packet of a multihop session. If the TTL of all packets of the
+// peer is too low, the session reports that as its problem. If it is too low only in some packets,
+// the session reports nothing, because those packets may be forged.
 func (s *session) recordTTL(ttl int) {
 	switch {
 	case s.acceptsTTL(ttl):
@@ -188,9 +195,11 @@ func (s *session) recordTTL(ttl int) {
 	}
 }
 
-// update must be called after every change of the session. It reports whether the user-visible state changed.
+// update must be called after every change of the session. It reports whether the user-visible
+// state changed.
 func (s *session) update() (changed bool) {
-	// The link and the source address of our echo packets may date from a time when the path did not work, so look them up again.
+	// The link and the source address of our echo packets may date from a time when the path did
+	// not work, so look them up again.
 	if s.fsm.state == stateUp && s.state.Status != lb.BFDUp && s.fsm.echo.available {
 		s.openAt = s.fsm.since
 	}
@@ -216,8 +225,9 @@ func (s *session) update() (changed bool) {
 	return true
 }
 
-// echoLength is the length of the payload of our echo packets. The sender may choose the payload (RFC 5880 section 5). We send our
-// discriminator, and a random number that protects against forged packets.
+// echoLength is the length of the payload of our echo packets. The sender may choose the payload
+// (RFC 5880 section 5). We send our discriminator, and a random number that protects against forged
+// packets.
 const echoLength = 12
 
 func (s *session) appendEcho(b []byte) []byte {
@@ -225,7 +235,8 @@ func (s *session) appendEcho(b []byte) []byte {
 	return binary.BigEndian.AppendUint64(b, s.cookie)
 }
 
-// parseEcho decodes the payload that appendEcho has written. If the length is wrong, the discriminator is 0, which no session has.
+// parseEcho decodes the payload that appendEcho has written. If the length is wrong, the
+// discriminator is 0, which no session has.
 func parseEcho(payload []byte) (discriminator uint32, cookie uint64) {
 	if len(payload) != echoLength {
 		return 0, 0

@@ -15,8 +15,8 @@ import (
 	"github.com/herald-lb/herald/internal/net/rawpacket"
 )
 
-// openSender opens the socket that sends the control packets of one session. It also returns the index of the session's link, or 0 if the
-// session names no link.
+// openSender opens the socket that sends the control packets of one session. It also returns the
+// index of the session's link, or 0 if the session names no link.
 func openSender(s lb.BFDSession) (fd, link int, err error) {
 	device, local := s.VRF, s.Local
 	if name := cmp.Or(s.Interface, s.Peer.Zone()); name != "" {
@@ -68,11 +68,12 @@ type option struct{ level, name, value int }
 // internetworkControl is the traffic class of routing protocols (RFC 4594 section 3.2).
 const internetworkControl = 6 << 5
 
-// preferPublic is IPV6_PREFER_SRC_PUBLIC (linux/in6.h). BGP sets this option too, and the router expects BFD and BGP from the same source address.
+// preferPublic is IPV6_PREFER_SRC_PUBLIC (linux/in6.h). BGP sets this option too, and the router
+// expects BFD and BGP from the same source address.
 const preferPublic = 2
 
-// senderOptions returns the options of a socket for control packets, which need a TTL of 255 (RFC 5881 section 5). The socket only sends, so
-// its receive buffer is minimal.
+// senderOptions returns the options of a socket for control packets, which need a TTL of 255 (RFC
+// 5881 section 5). The socket only sends, so its receive buffer is minimal.
 func senderOptions(ipv6 bool) []option {
 	if ipv6 {
 		return []option{
@@ -105,8 +106,9 @@ func receiverOptions(ipv6 bool) []option {
 	}
 }
 
-// openReceiver opens a listener's socket, with a filter that accepts packets from the given routers. The caller binds the socket afterwards,
-// so that no packet arrives before the filter is attached.
+// openReceiver opens a listener's socket, with a filter that accepts packets from the given
+// routers. The caller binds the socket afterwards, so that no packet arrives before the filter is
+// attached.
 func openReceiver(key listenerKey, routers []netip.Addr) (int, error) {
 	fd, err := openUDP(key.ipv6)
 	if err != nil {
@@ -119,7 +121,8 @@ func openReceiver(key listenerKey, routers []netip.Addr) (int, error) {
 	return fd, nil
 }
 
-// receiveBuffer is the size of the receive buffer in bytes. The buffer holds the packets of thousands of sessions if this process stalls.
+// receiveBuffer is the size of the receive buffer in bytes. The buffer holds the packets of
+// thousands of sessions if this process stalls.
 const receiveBuffer = 4 << 20
 
 func openUDP(ipv6 bool) (int, error) {
@@ -164,7 +167,8 @@ func unspecified(ipv6 bool) netip.Addr {
 	return netip.IPv4Unspecified()
 }
 
-// sockaddr converts an address to a socket address. link is the interface index, which only link-local IPv6 addresses need.
+// sockaddr converts an address to a socket address. link is the interface index, which only
+// link-local IPv6 addresses need.
 func sockaddr(a netip.AddrPort, link int) unix.Sockaddr {
 	if a.Addr().Is4() {
 		return &unix.SockaddrInet4{Port: int(a.Port()), Addr: a.Addr().As4()}

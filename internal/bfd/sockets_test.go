@@ -30,7 +30,8 @@ func TestSocketsAreRetriedUntilTheyOpen(t *testing.T) {
 	})
 }
 
-// The kernel returns different errors for a deleted link, depending on the address family and the route.
+// The kernel returns different errors for a deleted link, depending on the address family and the
+// route.
 func TestSocketsOfADeletedLinkAreReplaced(t *testing.T) {
 	for _, errno := range []syscall.Errno{syscall.ENODEV, syscall.ENXIO, syscall.ENETUNREACH, syscall.EHOSTUNREACH, syscall.EINVAL, syscall.EADDRNOTAVAIL} {
 		t.Run(errno.Error(), func(t *testing.T) {
@@ -55,7 +56,8 @@ func TestSocketsOfADeletedLinkAreReplaced(t *testing.T) {
 	}
 }
 
-// After a VRF was deleted and created again, its old receiving socket gets no packets. No error shows that the socket is broken.
+// After a VRF was deleted and created again, its old receiving socket gets no packets. No error
+// shows that the socket is broken.
 func TestSocketsThatReceiveNothingAreReplaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		left, right := startUpPair(t, newNetwork(1), profileOf(100*ms, 3), profileOf(100*ms, 3))
@@ -72,7 +74,8 @@ func TestSocketsThatReceiveNothingAreReplaced(t *testing.T) {
 	})
 }
 
-// A lasting problem must not cause repeated state changes, because each change is logged and written to Kubernetes.
+// A lasting problem must not cause repeated state changes, because each change is logged and
+// written to Kubernetes.
 func TestProblemThatRemainsIsReportedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		left, _ := startUpPair(t, newNetwork(1), profileOf(100*ms, 3), profileOf(100*ms, 3))
@@ -117,7 +120,8 @@ func TestSessionWithoutEchoSocketsKeepsItsControlSocket(t *testing.T) {
 	})
 }
 
-// While a link is missing, the route to the peer may use another link. An echo socket from that time sends its packets the wrong way.
+// While a link is missing, the route to the peer may use another link. An echo socket from that
+// time sends its packets the wrong way.
 func TestEchoSocketsAreReplacedWhenASessionComesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork(1)

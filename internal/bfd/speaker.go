@@ -42,8 +42,8 @@ func newSpeaker(t transport, random *mathrand.Rand) *speaker {
 	}
 }
 
-// newSecureRand returns a random source for production. With predictable discriminators, an attacker could
-// forge packets.
+// newSecureRand returns a random source for production. With predictable discriminators, an
+// attacker could forge packets.
 func newSecureRand() *mathrand.Rand {
 	var seed [32]byte
 	rand.Read(seed[:]) // never fails
@@ -56,11 +56,12 @@ func (s *speaker) set(sessions []lb.BFDSession) {
 	s.transport.wake()
 }
 
-// shutdownTimeout is how long a speaker that shuts down waits for the peers to confirm AdminDown. Peers that are alive answer immediately.
+// shutdownTimeout is how long a speaker that shuts down waits for the peers to confirm AdminDown.
+// Peers that are alive answer immediately.
 const shutdownTimeout = time.Second
 
-// run runs the sessions until ctx ends. Then it tells all peers that their sessions are AdminDown, so that
-// the peers do not report a broken path.
+// run runs the sessions until ctx ends. Then it tells all peers that their sessions are AdminDown,
+// so that the peers do not report a broken path.
 func (s *speaker) run(ctx context.Context) {
 	defer close(s.reports)
 	defer context.AfterFunc(ctx, s.transport.wake)()
@@ -94,7 +95,8 @@ func (s *speaker) round(wanted *[]lb.BFDSession) (next time.Time) {
 	return next
 }
 
-// apply makes the sessions match the wanted list. If two entries have the same key, the first entry wins.
+// apply makes the sessions match the wanted list. If two entries have the same key, the first entry
+// wins.
 func (s *speaker) apply(wanted []lb.BFDSession) {
 	keys := make(map[lb.BFDKey]bool, len(wanted))
 	for _, config := range wanted {
@@ -187,8 +189,9 @@ func (s *speaker) update(session *session) {
 // reportEvery is the interval between reports when nothing but counters has changed.
 const reportEvery = 2 * time.Second
 
-// report publishes the state of all sessions if a session has changed, or if reportEvery has passed. The new report replaces an older
-// report that is still unread, because this goroutine must not wait for readers.
+// report publishes the state of all sessions if a session has changed, or if reportEvery has
+// passed. The new report replaces an older report that is still unread, because this goroutine must
+// not wait for readers.
 func (s *speaker) report() {
 	if !s.changed && s.now.Sub(s.reported) < reportEvery {
 		return

@@ -54,8 +54,9 @@ func TestSessionComesUpAndNegotiates(t *testing.T) {
 	})
 }
 
-// The networks differ in delay, reordering and loss. A session must come up, and stay up while the number of consecutive lost packets is below
-// the multiplier. After the path is cut, the session must go down within the Detection Time. After the repair, it must come up again.
+// The networks differ in delay, reordering and loss. A session must come up, and stay up while the
+// number of consecutive lost packets is below the multiplier. After the path is cut, the session
+// must go down within the Detection Time. After the repair, it must come up again.
 func TestSessionOverBadNetworks(t *testing.T) {
 	const interval = 100 * ms
 	for seed := range uint64(24) {
@@ -102,7 +103,8 @@ func TestSessionOverBadNetworks(t *testing.T) {
 	}
 }
 
-// If only one direction fails, the side that receives nothing notifies the other side, and both go down.
+// If only one direction fails, the side that receives nothing notifies the other side, and both go
+// down.
 func TestFailureOfOneDirection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork(1)
@@ -141,8 +143,9 @@ func TestPassiveMode(t *testing.T) {
 	})
 }
 
-// echoMode has no effect in a multihop session. The webhook cannot tell whether a session is multihop, because it does not know the
-// networks of the node. So the speaker has to report the problem.
+// echoMode has no effect in a multihop session. The webhook cannot tell whether a session is
+// multihop, because it does not know the networks of the node. So the speaker has to report the
+// problem.
 func TestIgnoredEchoModeIsReported(t *testing.T) {
 	for multiHop, want := range map[bool]string{true: "echoMode has no effect: the router may be several hops away", false: ""} {
 		synctest.Test(t, func(t *testing.T) {
@@ -312,7 +315,8 @@ func TestStopIsAdminDownForAllPeers(t *testing.T) {
 // A speaker that was suspended must not conclude that the peer is dead.
 func TestSuspendedSpeakerKeepsSessionUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		// The left speaker advertises a multiplier of 200, so the right speaker tolerates 200 missing packets. Only the left speaker can time out.
+		// The left speaker advertises a multiplier of 200, so the right speaker tolerates 200
+		// missing packets. Only the left speaker can time out.
 		left, right := startUpPair(t, newNetwork(1), profileOf(50*ms, 200), profileOf(50*ms, 3))
 		for range 20 {
 			left.node.network.mu.Lock()

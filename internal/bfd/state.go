@@ -20,7 +20,8 @@ func (s state) status() lb.BFDStatus { return statuses[s] }
 type event uint8
 
 const (
-	// The first four events mean that a valid packet arrived. The value of each event equals the state in that packet.
+	// The first four events mean that a valid packet arrived. The value of each event equals the
+	// state in that packet.
 	receivedAdminDown event = iota
 	receivedDown
 	receivedInit
@@ -81,8 +82,8 @@ const (
 	diagAdministratively
 	diagReverseConcatenatedDown
 
-	// diagKeep is never sent. A transition with diagKeep keeps the previous diagnostic, so while the session is coming up again,
-	// the peer can still read why the session went down.
+	// diagKeep is never sent. A transition with diagKeep keeps the previous diagnostic, so while
+	// the session is coming up again, the peer can still read why the session went down.
 	diagKeep diagnostic = 0xff
 )
 

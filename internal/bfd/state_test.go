@@ -6,8 +6,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// The table follows the diagram of RFC 5880 section 6.2 and the rules of 6.8.4 to 6.8.6 and 6.8.16. It has a row for every state
-// and a column for every event. A cell holds the next state and the diagnostic that is sent in that state.
+// The table follows the diagram of RFC 5880 section 6.2 and the rules of 6.8.4 to 6.8.6 and 6.8.16.
+// It has a row for every state and a column for every event. A cell holds the next state and the
+// diagnostic that is sent in that state.
 func TestStateMachine(t *testing.T) {
 	events := []event{receivedAdminDown, receivedDown, receivedInit, receivedUp, detectionExpired, echoLost, disable, enable}
 	want := map[state][]string{

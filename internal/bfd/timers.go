@@ -14,8 +14,8 @@ func desiredMinTx(s state, configured time.Duration) time.Duration {
 	return max(configured, slowInterval)
 }
 
-// detectionTime returns how long the peer may be silent: the peer's negotiated transmit interval times the peer's multiplier (RFC 5880
-// section 6.8.4, Asynchronous mode).
+// detectionTime returns how long the peer may be silent: the peer's negotiated transmit interval
+// times the peer's multiplier (RFC 5880 section 6.8.4, Asynchronous mode).
 func detectionTime(remoteMultiplier uint8, requiredMinRx, remoteDesiredMinTx time.Duration) time.Duration {
 	return time.Duration(remoteMultiplier) * max(requiredMinRx, remoteDesiredMinTx)
 }
@@ -41,14 +41,15 @@ func nextTransmission(due, sent time.Time, interval time.Duration, multiplier in
 	return next
 }
 
-// negotiated is our transmit or receive interval. Some changes take effect only when the peer has confirmed
-// them in a Poll Sequence (RFC 5880 section 6.8.3).
+// negotiated is our transmit or receive interval. Some changes take effect only when the peer has
+// confirmed them in a Poll Sequence (RFC 5880 section 6.8.3).
 type negotiated struct {
 	// Our packets carry the advertised interval. Our timers use the current interval.
 	advertised, current time.Duration
 }
 
-// set changes the advertised interval. It also changes the current interval, unless the peer has to confirm the change first.
+// set changes the advertised interval. It also changes the current interval, unless the peer has to
+// confirm the change first.
 func (n *negotiated) set(interval time.Duration, confirmFirst bool) {
 	n.advertised = interval
 	if !confirmFirst {
@@ -61,8 +62,8 @@ func (n *negotiated) confirm() { n.current = n.advertised }
 // poll is a Poll Sequence (RFC 5880 section 6.5).
 type poll struct {
 	active bool
-	// repeat is true if an interval changed during the sequence. The next Final may answer a packet from before the change, so a second sequence
-	// is needed.
+	// repeat is true if an interval changed during the sequence. The next Final may answer a packet
+	// from before the change, so a second sequence is needed.
 	repeat bool
 }
 
@@ -71,8 +72,8 @@ func (p *poll) start() {
 	p.active = true
 }
 
-// finish handles a packet with the Final bit: it ends the sequence, or starts the repeat. The result says whether the packet confirms our
-// advertised intervals.
+// finish handles a packet with the Final bit: it ends the sequence, or starts the repeat. The
+// result says whether the packet confirms our advertised intervals.
 func (p *poll) finish() (confirmed bool) {
 	confirmed = p.active && !p.repeat
 	p.active = p.repeat

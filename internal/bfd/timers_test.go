@@ -82,8 +82,8 @@ func TestNextTransmission(t *testing.T) {
 	}
 }
 
-// RFC 5880 section 6.5: after a change during a Poll Sequence, the next Final may answer a packet from before the
-// change. That Final confirms nothing, and a second sequence follows.
+// RFC 5880 section 6.5: after a change during a Poll Sequence, the next Final may answer a packet
+// from before the change. That Final confirms nothing, and a second sequence follows.
 func TestPollSequence(t *testing.T) {
 	var p poll
 	if p.finish() {

@@ -7,21 +7,22 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// transport is the network: the kernel's sockets, or a simulation in tests. Any goroutine may call wake. Only the goroutine that runs the
-// sessions may call the other methods.
+// transport is the network: the kernel's sockets, or a simulation in tests. Any goroutine may call
+// wake. Only the goroutine that runs the sessions may call the other methods.
 type transport interface {
-	// openControl opens a socket for the control packets of a session. It also starts to receive the session's single-hop or multihop packets.
+	// openControl opens a socket for the control packets of a session. It also starts to receive
+	// the session's single-hop or multihop packets.
 	openControl(lb.BFDSession) (controlSocket, error)
-	// openEcho opens the socket for the peer's echo packets in a single-hop session. If the session's profile has EchoMode set,
-	// it also opens the socket for our own echo packets.
+	// openEcho opens the socket for the peer's echo packets in a single-hop session. If the
+	// session's profile has EchoMode set, it also opens the socket for our own echo packets.
 	openEcho(lb.BFDSession, controlSocket) (echoSocket, error)
-	// receive calls the function "handle" for each packet that has arrived. It does not wait for more. An arrival is
-	// valid only until that function returns.
+	// receive calls the function "handle" for each packet that has arrived. It does not wait for
+	// more. An arrival is valid only until that function returns.
 	receive(handle func(*arrival))
 	// filtered returns how many packets the kernel has dropped.
 	filtered() uint64
-	// wait returns when a packet arrives, when wake is called, or at the given time (zero means no time limit).
-	// If wake was called before wait, wait returns immediately.
+	// wait returns when a packet arrives, when wake is called, or at the given time (zero means no
+	// time limit). If wake was called before wait, wait returns immediately.
 	wait(until time.Time)
 	wake()
 }

@@ -22,13 +22,14 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// These tests use the real kernel, in new network namespaces. They need root and iproute2; some need FRR or BIRD.
+// These tests use the real kernel, in new network namespaces. They need root and iproute2; some
+// need FRR or BIRD.
 
 // timeout is much longer than anything that a test waits for.
 const timeout = 2 * time.Minute
 
-// world is a chain of hosts. Each host is a network namespace. Veth pairs connect neighboring hosts: r0 of host 0 to l0 of
-// host 1, r1 of host 1 to l1 of host 2, and so on.
+// world is a chain of hosts. Each host is a network namespace. Veth pairs connect neighboring
+// hosts: r0 of host 0 to l0 of host 1, r1 of host 1 to l1 of host 2, and so on.
 type world struct {
 	t     testing.TB
 	hosts []string
@@ -170,7 +171,8 @@ func (w *world) start(i int) *host {
 	return h
 }
 
-// serveVariable is an environment variable. If it is set, the test binary runs as the child process of a Process.
+// serveVariable is an environment variable. If it is set, the test binary runs as the child process
+// of a Process.
 const serveVariable = "HERALD_TEST_SERVE_BFD"
 
 func TestMain(m *testing.M) {
@@ -189,7 +191,8 @@ func (h *host) recordChange(key lb.BFDKey, state lb.BFDState) {
 	h.changes = append(h.changes, change{key, state, time.Now()})
 }
 
-// inNamespace runs a function on a new thread in a network namespace. Sockets that the function opens belong to that namespace.
+// inNamespace runs a function on a new thread in a network namespace. Sockets that the function
+// opens belong to that namespace.
 func inNamespace(name string, do func() error) error {
 	ended := make(chan error)
 	go func() {

@@ -13,18 +13,21 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// interfaceAddresses are the addresses of a network interface, with the prefix lengths of their networks.
+// interfaceAddresses are the addresses of a network interface, with the prefix lengths of their
+// networks.
 type interfaceAddresses struct {
 	name     string
 	index    int
 	vrf      string // the VRF device that the interface is in, or that it is; empty for the default VRF
 	running  bool   // the interface is up and has carrier
 	prefixes []netip.Prefix
-	// unstable lists the addresses that do not work yet, or may be removed soon. They must not be next hops.
+	// unstable lists the addresses that do not work yet, or may be removed soon. They must not be
+	// next hops.
 	unstable []netip.Addr
 }
 
-// has reports whether the interface has the address. If the address has a zone, the zone must be the name of the interface.
+// has reports whether the interface has the address. If the address has a zone, the zone must be
+// the name of the interface.
 func (i interfaceAddresses) has(a netip.Addr) bool {
 	return (a.Zone() == "" || a.Zone() == i.name) && slices.ContainsFunc(i.prefixes, func(p netip.Prefix) bool { return p.Addr() == a.WithZone("") })
 }
@@ -37,8 +40,8 @@ func (i interfaceAddresses) equal(other interfaceAddresses) bool {
 	return i.index == other.index && i.running == other.running && slices.Equal(i.prefixes, other.prefixes) && slices.Equal(i.unstable, other.unstable)
 }
 
-// inVRFOf returns the interfaces in the VRF of a peer's session, because other VRFs may have the same addresses and networks. The local
-// address of the connection may be invalid.
+// inVRFOf returns the interfaces in the VRF of a peer's session, because other VRFs may have the
+// same addresses and networks. The local address of the connection may be invalid.
 func inVRFOf(p lb.Peer, local netip.Addr, all []interfaceAddresses) []interfaceAddresses {
 	vrf := device(p) // a missing device matches no interface
 	if i := slices.IndexFunc(all, func(i interfaceAddresses) bool { return vrf != "" && i.name == vrf }); i >= 0 {
@@ -51,8 +54,9 @@ func inVRFOf(p lb.Peer, local netip.Addr, all []interfaceAddresses) []interfaceA
 	return own
 }
 
-// kernelAddresses lists interfaces and addresses with two requests to the kernel; package net needs a request per interface. If an
-// interface changes during a request, the kernel's list may be incomplete. kernelAddresses then repeats both requests.
+// kernelAddresses lists interfaces and addresses with two requests to the kernel; package net needs
+// a request per interface. If an interface changes during a request, the kernel's list may be
+// incomplete. kernelAddresses then repeats both requests.
 func kernelAddresses() (interfaces []interfaceAddresses, err error) {
 	for range 5 {
 		links, linkErr := netlink.LinkList()

@@ -13,20 +13,22 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// adjRIBOut holds the routes that this speaker has advertised to the router (Adj-RIB-Out of RFC 4271, section 3.2). Its methods return the
-// UPDATEs to send to the router.
+// adjRIBOut holds the routes that this speaker has advertised to the router (Adj-RIB-Out of RFC
+// 4271, section 3.2). Its methods return the UPDATEs to send to the router.
 type adjRIBOut struct {
 	encoder encoder
 	routes  []lb.Route // sorted by prefix
-	// outdated lists the address families whose next hop has changed. The next call to adjRIBOut.set advertises their routes again.
+	// outdated lists the address families whose next hop has changed. The next call to
+	// adjRIBOut.set advertises their routes again.
 	outdated []bgp.Family
 }
 
 // updates are encoded UPDATE messages.
 type updates = iter.Seq2[[]byte, error]
 
-// set replaces the routes, and omits routes that cannot be sent. The result "pending" counts the routes that are omitted although their address
-// family was negotiated. Such a route has no next hop yet, or too many communities.
+// set replaces the routes, and omits routes that cannot be sent. The result "pending" counts the
+// routes that are omitted although their address family was negotiated. Such a route has no next
+// hop yet, or too many communities.
 func (a *adjRIBOut) set(routes []lb.Route) (changes updates, pending int) {
 	unsupported := func(r lb.Route) bool { return !a.encoder.supports(r) }
 	if slices.ContainsFunc(routes, unsupported) {
@@ -76,8 +78,9 @@ func diff(before, after []lb.Route) (withdrawn []netip.Prefix, changed []lb.Rout
 	return withdrawn, changed
 }
 
-// replaceNextHops replaces each next hop that is not a stable address of this node anymore, and reports whether it replaced any. The
-// next call to adjRIBOut.set then advertises the routes again, or withdraws them if there is no other next hop.
+// replaceNextHops replaces each next hop that is not a stable address of this node anymore, and
+// reports whether it replaced any. The next call to adjRIBOut.set then advertises the routes again,
+// or withdraws them if there is no other next hop.
 func (a *adjRIBOut) replaceNextHops(current nextHops, isStable func(netip.Addr) bool) (replaced bool) {
 	for _, f := range a.encoder.negotiated.families {
 		hop := a.encoder.nextHops.of(f)
@@ -101,8 +104,8 @@ func (a *adjRIBOut) refresh(families map[bgp.Family]bool) updates {
 	return a.encoder.updates(nil, slices.DeleteFunc(slices.Clone(a.routes), func(r lb.Route) bool { return !families[family(r.Prefix)] }))
 }
 
-// endOfRIB marks the end of the initial routes. If the router kept our routes while this speaker restarted, it then removes the routes
-// that were not advertised again (RFC 4724, section 2).
+// endOfRIB marks the end of the initial routes. If the router kept our routes while this speaker
+// restarted, it then removes the routes that were not advertised again (RFC 4724, section 2).
 func (a *adjRIBOut) endOfRIB() updates {
 	return func(yield func([]byte, error) bool) {
 		if !a.encoder.negotiated.endOfRIB {
@@ -116,8 +119,8 @@ func (a *adjRIBOut) endOfRIB() updates {
 	}
 }
 
-// refreshRequests collects the router's requests to send routes again. It limits their rate, because a small request can
-// cause a lot of traffic.
+// refreshRequests collects the router's requests to send routes again. It limits their rate,
+// because a small request can cause a lot of traffic.
 type refreshRequests struct {
 	ready wake.Signal // signals that refreshRequests.take has requests to return
 

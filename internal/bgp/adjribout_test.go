@@ -14,7 +14,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// decodeUpdates decodes UPDATEs with GoBGP. It returns "+prefix" for each announced prefix and "-prefix" for each withdrawn one.
+// decodeUpdates decodes UPDATEs with GoBGP. It returns "+prefix" for each announced prefix and
+// "-prefix" for each withdrawn one.
 func decodeUpdates(t *testing.T, encoded updates) (out []string) {
 	t.Helper()
 	for m, err := range encoded {
@@ -122,7 +123,8 @@ func TestRoutesWithEqualAttributesShareMessages(t *testing.T) {
 	}
 }
 
-// Routers prefer the link-local next hop, so the speaker must advertise the routes again when its link-local address is replaced.
+// Routers prefer the link-local next hop, so the speaker must advertise the routes again when its
+// link-local address is replaced.
 func TestRoutesAreAdvertisedAgainWithANewLinkLocalNextHop(t *testing.T) {
 	rib := dualStackRIB()
 	current := rib.encoder.nextHops
@@ -246,7 +248,8 @@ func TestLocalPref(t *testing.T) {
 	}
 }
 
-// A router can request a refresh for any of the many possible address families. The speaker must not store all these requests.
+// A router can request a refresh for any of the many possible address families. The speaker must
+// not store all these requests.
 func TestRefreshIsLimitedToNegotiatedFamilies(t *testing.T) {
 	speakerEnd, routerEnd := net.Pipe()
 	go func() {

@@ -73,7 +73,8 @@ func (c *connector) awaitFreeRouter() {
 	}
 }
 
-// giveWay keeps the session idle until the next look at the other program. A connection that the router has opened is meant for that program.
+// giveWay keeps the session idle until the next look at the other program. A connection that the
+// router has opened is meant for that program.
 func (c *connector) giveWay(conflict *sessionError) {
 	s := c.session
 	s.status.wait(conflict.reason, conflict.text)
@@ -107,8 +108,8 @@ func (k kernel) otherSession(p lb.Peer, router netip.AddrPort) (from netip.Addr,
 	})
 }
 
-// localAddressTo returns this node's address for a connection to the router: the configured source address, or else the address that
-// the kernel chooses.
+// localAddressTo returns this node's address for a connection to the router: the configured source
+// address, or else the address that the kernel chooses.
 func (k kernel) localAddressTo(p lb.Peer, router netip.Addr) (netip.Addr, error) {
 	if p.SourceAddress.IsValid() && p.Interface == "" {
 		return p.SourceAddress, nil
@@ -117,8 +118,9 @@ func (k kernel) localAddressTo(p lb.Peer, router netip.Addr) (netip.Addr, error)
 	return path.local, err
 }
 
-// joins reports whether a socket is a BGP connection between the local address and the router. A connection that the router has opened does not
-// show which of its daemons has dialed. It counts for the daemon on the usual port.
+// joins reports whether a socket is a BGP connection between the local address and the router. A
+// connection that the router has opened does not show which of its daemons has dialed. It counts
+// for the daemon on the usual port.
 func (s tcpSocket) joins(local netip.Addr, router netip.AddrPort) bool {
 	sameAddresses := s.local.Addr() == local && s.remote.Addr() == router.Addr().WithZone("")
 	openedByNode := s.remote.Port() == router.Port()
@@ -126,8 +128,8 @@ func (s tcpSocket) joins(local netip.Addr, router netip.AddrPort) bool {
 	return sameAddresses && (openedByNode || openedByRouter)
 }
 
-// sharesLinks reports whether a socket is in the VRF of a peer, and on the link of an unnumbered peer. Elsewhere, the same addresses
-// belong to another router.
+// sharesLinks reports whether a socket is in the VRF of a peer, and on the link of an unnumbered
+// peer. Elsewhere, the same addresses belong to another router.
 func (s tcpSocket) sharesLinks(p lb.Peer, interfaces []interfaceAddresses) bool {
 	i := slices.IndexFunc(interfaces, func(i interfaceAddresses) bool { return i.index == s.link })
 	switch {

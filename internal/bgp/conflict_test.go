@@ -352,7 +352,8 @@ func TestTheListenerTakesThePortOnlyFromAPredecessor(t *testing.T) {
 	}
 }
 
-// The router's address is not known when the session starts. The speaker must check for a conflict as soon as the router has advertised itself.
+// The router's address is not known when the session starts. The speaker must check for a conflict
+// as soon as the router has advertised itself.
 func TestUnnumberedSessionWaitsForAConflictingSession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, peer, table := besideAnotherProgram(t, socketBetween("[fe80::9]:40000", "[fe80::1]:179").boundTo(3))

@@ -18,8 +18,9 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// connection is the state machine of RFC 4271, section 8, for one TCP connection. Each step is a function that returns an error if the
-// connection has to end, or nil if the connection enters the next state.
+// connection is the state machine of RFC 4271, section 8, for one TCP connection. Each step is a
+// function that returns an error if the connection has to end, or nil if the connection enters the
+// next state.
 type connection struct {
 	session   *session
 	peer      lb.Peer
@@ -67,7 +68,8 @@ func (c *connection) run(ctx context.Context) *sessionError {
 	return err
 }
 
-// closingNotification returns the NOTIFICATION for a connection that ends with this error, or nil to send none.
+// closingNotification returns the NOTIFICATION for a connection that ends with this error, or nil
+// to send none.
 func (n negotiated) closingNotification(err *sessionError) *notification {
 	switch {
 	case n.gracefulRestart && (err == errStopped || err == errReconfigured):
@@ -133,7 +135,8 @@ func (c *connection) expect(ctx context.Context, kind uint8, timeout time.Durati
 	return nil, errProtocol(bgp.BGP_ERROR_FSM_ERROR, subcode, []byte{m.kind}, "%s instead of %s", messageTypes[m.kind].name, messageTypes[kind].name)
 }
 
-// explainSilence returns a more specific error if the router did not answer the OPEN. It returns other errors unchanged.
+// explainSilence returns a more specific error if the router did not answer the OPEN. It returns
+// other errors unchanged.
 func (c *connection) explainSilence(err *sessionError) *sessionError {
 	if err.reason != lb.HoldTimerExpired {
 		return err
@@ -201,7 +204,8 @@ func (c *connection) established(ctx context.Context, end context.CancelCauseFun
 // receive reads messages until the router closes the session, or is silent for the hold time.
 func (c *connection) receive(ctx context.Context) (err *sessionError) {
 	defer c.recoverPanic(&err)
-	// FRR with TTL security may read the OPEN before it begins to drop packets. Each new session then falls silent after the handshake.
+	// FRR with TTL security may read the OPEN before it begins to drop packets. Each new session
+	// then falls silent after the handshake.
 	mayBeFiltered := c.session.status.snapshot().LastError != ""
 	for {
 		m, err := c.transport.receive(ctx, c.negotiated.holdTime)
@@ -227,16 +231,19 @@ func (c *connection) receive(ctx context.Context) (err *sessionError) {
 	}
 }
 
-// nextHopInterval is how often the session checks those next hops that differ from the connection's local address. The node may get
-// such addresses after the session is established, for example while it boots.
+// nextHopInterval is how often the session checks those next hops that differ from the connection's
+// local address. The node may get such addresses after the session is established, for example
+// while it boots.
 const nextHopInterval = 10 * time.Second
 
-// probeTime is how long a probe waits for a TCP acknowledgment or reset. A probe is a KEEPALIVE that tests whether the router still has the
-// connection. After a power loss, for example, a router forgets the connection and opens a new one before our hold timer expires.
+// probeTime is how long a probe waits for a TCP acknowledgment or reset. A probe is a KEEPALIVE
+// that tests whether the router still has the connection. After a power loss, for example, a router
+// forgets the connection and opens a new one before our hold timer expires.
 const probeTime = time.Second
 
-// errRouterReconnected ends a connection that the router no longer has. Normally, a TCP reset from the router ends such a connection.
-// But with a TCP MD5 password, this node drops an unsigned reset (RFC 2385, section 4.1).
+// errRouterReconnected ends a connection that the router no longer has. Normally, a TCP reset from
+// the router ends such a connection. But with a TCP MD5 password, this node drops an unsigned reset
+// (RFC 2385, section 4.1).
 var errRouterReconnected = &sessionError{reason: lb.NoAnswer, text: "the router has opened a new connection, and does not answer on the old one"}
 
 // send advertises the routes and their changes, and sends keepalives.
@@ -296,7 +303,8 @@ func after(d time.Duration) <-chan time.Time {
 	return time.After(d)
 }
 
-// keepaliveInterval returns the configured interval, or a third of the hold time if that is shorter. It returns 0 if the hold time is 0.
+// keepaliveInterval returns the configured interval, or a third of the hold time if that is
+// shorter. It returns 0 if the hold time is 0.
 func (c *connection) keepaliveInterval() time.Duration {
 	interval := c.negotiated.holdTime / 3
 	if configured := c.session.peer().KeepaliveTime; configured > 0 {
@@ -309,7 +317,8 @@ func (c *connection) nextHops(interfaces []interfaceAddresses) nextHops {
 	return findNextHops(inVRFOf(c.peer, c.local, interfaces), c.peer, c.local, c.negotiated.extendedNextHop)
 }
 
-// replaceNextHops replaces next hops that are not stable addresses of this node anymore. It reports whether it replaced any.
+// replaceNextHops replaces next hops that are not stable addresses of this node anymore. It reports
+// whether it replaced any.
 func (c *connection) replaceNextHops() bool {
 	interfaces, err := c.session.speaker.kernel.interfaces()
 	own := inVRFOf(c.peer, c.local, interfaces)
@@ -330,7 +339,8 @@ func (c *connection) advertise(ctx context.Context) *sessionError {
 	return nil
 }
 
-// logTooManyCommunities logs the first route that does not fit into a message. It logs at most once per connection.
+// logTooManyCommunities logs the first route that does not fit into a message. It logs at most once
+// per connection.
 func (c *connection) logTooManyCommunities(routes []lb.Route) {
 	i := slices.IndexFunc(routes, func(r lb.Route) bool { return !fitsMessage(r.Attributes) })
 	if i < 0 || c.loggedTooMany {
@@ -363,7 +373,8 @@ func (c *connection) sendUpdates(ctx context.Context, updates updates) *sessionE
 	return c.transport.send(ctx, bgp.BGP_MSG_UPDATE, buffer, count)
 }
 
-// recoverPanic turns a panic into the end of this connection. Otherwise, the panic would end the process and all its sessions.
+// recoverPanic turns a panic into the end of this connection. Otherwise, the panic would end the
+// process and all its sessions.
 func (c *connection) recoverPanic(err **sessionError) {
 	if r := recover(); r != nil {
 		level.Error(c.session.status.logger).Log("msg", "panic in a BGP session", "panic", r, "stack", string(debug.Stack()))

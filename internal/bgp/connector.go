@@ -13,8 +13,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// connector connects a session, and connects it again after a failure. It implements the states Idle, Connect and Active of RFC 4271,
-// section 8. The type "connection" implements the other states. Only one goroutine uses a connector.
+// connector connects a session, and connects it again after a failure. It implements the states
+// Idle, Connect and Active of RFC 4271, section 8. The type "connection" implements the other
+// states. Only one goroutine uses a connector.
 type connector struct {
 	session *session
 	cut     net.Conn // the last connection, kept open while its link is down; otherwise nil
@@ -63,8 +64,9 @@ func (c *connector) run() {
 	}
 }
 
-// recordFailure records why a session ended or an attempt failed. It ignores a failed attempt if the next attempt begins immediately. The next
-// attempt begins immediately when the link or the router has changed, or when the router has opened a connection.
+// recordFailure records why a session ended or an attempt failed. It ignores a failed attempt if
+// the next attempt begins immediately. The next attempt begins immediately when the link or the
+// router has changed, or when the router has opened a connection.
 func (c *connector) recordFailure(err *sessionError) {
 	changed := err == errLinkChanged || err == errRouterReplaced || len(c.session.incoming) > 0
 	if !changed || c.session.status.snapshot().Status == lb.Established {
@@ -72,19 +74,22 @@ func (c *connector) recordFailure(err *sessionError) {
 	}
 }
 
-// flapTime is the threshold for flapping. If BFD ends a connection that is younger than flapTime, the next attempt waits even if BFD is up
-// again. For example, BFD flaps if its control packets arrive but its echo packets are lost.
+// flapTime is the threshold for flapping. If BFD ends a connection that is younger than flapTime,
+// the next attempt waits even if BFD is up again. For example, BFD flaps if its control packets
+// arrive but its echo packets are lost.
 const flapTime = 3 * time.Second
 
-// maxPathWait limits how long BFD keeps the session down, because the router may no longer run BFD. Also, some routers start BFD only after
-// BGP is established (RFC 5882, section 4.1). For comparison, FRR does not wait for BFD at all.
+// maxPathWait limits how long BFD keeps the session down, because the router may no longer run BFD.
+// Also, some routers start BFD only after BGP is established (RFC 5882, section 4.1). For
+// comparison, FRR does not wait for BFD at all.
 const maxPathWait = 10 * time.Second
 
-// routerTrialTime is how long BFD tries to reach a router before an unnumbered session switches to another discovered router. BFD
-// needs 1 to 3 s to come up.
+// routerTrialTime is how long BFD tries to reach a router before an unnumbered session switches to
+// another discovered router. BFD needs 1 to 3 s to come up.
 const routerTrialTime = 5 * time.Second
 
-// awaitPath waits while BFD reports that the path is down. Unless the peer has bfdStrict, it waits at most maxPathWait.
+// awaitPath waits while BFD reports that the path is down. Unless the peer has bfdStrict, it waits
+// at most maxPathWait.
 func (c *connector) awaitPath() {
 	s := c.session
 	c.changeRouter()
@@ -113,8 +118,9 @@ func (c *connector) awaitPath() {
 	}
 }
 
-// changeRouter switches an unnumbered session to the next discovered router, if there is one. Call changeRouter while the session is down.
-// A switch resets the path state, because BFD has not checked the path to the new router yet.
+// changeRouter switches an unnumbered session to the next discovered router, if there is one. Call
+// changeRouter while the session is down. A switch resets the path state, because BFD has not
+// checked the path to the new router yet.
 func (c *connector) changeRouter() {
 	s := c.session
 	if s.routers == nil {
@@ -163,8 +169,9 @@ func (c *connector) connect() *sessionError {
 	return dialError(dialErr, p, interfacesErr != nil || len(links) > 0)
 }
 
-// beginAttempt records and returns the links to the router. When these links change, the session calls the function "disconnect".
-// If beginAttempt returns an error, the links are unknown, and only a timeout reveals a link failure.
+// beginAttempt records and returns the links to the router. When these links change, the session
+// calls the function "disconnect". If beginAttempt returns an error, the links are unknown, and
+// only a timeout reveals a link failure.
 func (c *connector) beginAttempt(p lb.Peer, disconnect context.CancelCauseFunc) ([]interfaceAddresses, error) {
 	s := c.session
 	interfaces, err := s.speaker.kernel.interfaces()
@@ -191,9 +198,10 @@ func (c *connector) awaitRouter(ctx context.Context, p lb.Peer) (netip.AddrPort,
 	return router, nil
 }
 
-// open returns the connection that the router has opened, or else dials the router. An unnumbered session stops dialing when a new router
-// advertises itself, because the old router may be gone. With bfdStrict, the session keeps dialing: BFD has just reached the old router, and
-// would notice its loss.
+// open returns the connection that the router has opened, or else dials the router. An unnumbered
+// session stops dialing when a new router advertises itself, because the old router may be gone.
+// With bfdStrict, the session keeps dialing: BFD has just reached the old router, and would notice
+// its loss.
 func (c *connector) open(ctx context.Context, p lb.Peer, router netip.AddrPort) (net.Conn, error) {
 	s := c.session
 	select {
@@ -234,9 +242,9 @@ func (c *connector) open(ctx context.Context, p lb.Peer, router netip.AddrPort) 
 	}
 }
 
-// runConnection uses a connection until it ends, and closes it. If the link is down or deleted, the connection stays open until a link is
-// back. A FIN sent during the outage would be lost, and its retransmission may take a minute. The router would refuse new
-// connections until the FIN arrives.
+// runConnection uses a connection until it ends, and closes it. If the link is down or deleted, the
+// connection stays open until a link is back. A FIN sent during the outage would be lost, and its
+// retransmission may take a minute. The router would refuse new connections until the FIN arrives.
 func (c *connector) runConnection(ctx context.Context, p lb.Peer, conn net.Conn) *sessionError {
 	s, connection := c.session, newConnection(c.session, p, conn, c.openParams(p))
 	s.mu.Lock()
@@ -281,7 +289,8 @@ func (c *connector) openParams(p lb.Peer) openParams {
 	return open
 }
 
-// pause waits before the next attempt. It returns false if the pause ended early, for example because of a new router or the signal retryNow.
+// pause waits before the next attempt. It returns false if the pause ended early, for example
+// because of a new router or the signal retryNow.
 func (c *connector) pause(failures int, retryNow <-chan struct{}) (expired bool) {
 	if retryNow != nil && len(c.session.incoming) > 0 {
 		return false
@@ -299,15 +308,17 @@ func (c *connector) pause(failures int, retryNow <-chan struct{}) (expired bool)
 const (
 	minRetryInterval = time.Second
 	maxRetryInterval = 16 * time.Second
-	// Quick retries follow a change: after a link is back, a router needs a moment before it accepts sessions. IPv6 duplicate address
-	// detection alone takes up to 2 s (RFC 4862, section 5.4).
+	// Quick retries follow a change: after a link is back, a router needs a moment before it
+	// accepts sessions. IPv6 duplicate address detection alone takes up to 2 s (RFC 4862, section
+	// 5.4).
 	quickRetries       = 12
 	quickRetryInterval = 250 * time.Millisecond
 )
 
-// retryInterval returns the pause after consecutive failures: the configured pause, or else an exponential backoff. The parameter "failures" is
-// negative during the quick retries. The parameter "random", from 0 to 1, shortens the pause by up to a quarter, so that nodes do not all
-// connect at the same time (RFC 4271, section 10).
+// retryInterval returns the pause after consecutive failures: the configured pause, or else an
+// exponential backoff. The parameter "failures" is negative during the quick retries. The parameter
+// "random", from 0 to 1, shortens the pause by up to a quarter, so that nodes do not all connect at
+// the same time (RFC 4271, section 10).
 func retryInterval(failures int, configured time.Duration, random float64) time.Duration {
 	d := min(minRetryInterval<<min(max(failures, 0), 16), maxRetryInterval)
 	if configured > 0 {

@@ -18,8 +18,9 @@ import (
 // dialTimeout is enough for three SYNs, which the kernel sends after 0, 1 and 3 s.
 const dialTimeout = 5 * time.Second
 
-// dial opens a connection with the peer's socket options. It sets the options before the first packet, because the router would refuse
-// a SYN that has no MD5 signature or comes from the wrong device.
+// dial opens a connection with the peer's socket options. It sets the options before the first
+// packet, because the router would refuse a SYN that has no MD5 signature or comes from the wrong
+// device.
 func dial(ctx context.Context, p lb.Peer, router netip.AddrPort) (net.Conn, error) {
 	d := net.Dialer{
 		Timeout:   dialTimeout,
@@ -64,7 +65,8 @@ func setOptions(fd int, p lb.Peer, router netip.Addr) error {
 	return setHopOptions(fd, router.Is4(), ttl(p), minTTL(p))
 }
 
-// setDeviceAndPasswords binds a socket to the device, and sets the passwords of the routers. It skips an empty device and empty passwords.
+// setDeviceAndPasswords binds a socket to the device, and sets the passwords of the routers. It
+// skips an empty device and empty passwords.
 func setDeviceAndPasswords(fd int, device string, routers ...caller) error {
 	if device != "" {
 		if err := unix.BindToDevice(fd, device); err != nil {
@@ -82,14 +84,16 @@ func setDeviceAndPasswords(fd int, device string, routers ...caller) error {
 	return nil
 }
 
-// device returns the device to bind the socket to. Binding a socket to a VRF device puts the socket into that VRF.
+// device returns the device to bind the socket to. Binding a socket to a VRF device puts the socket
+// into that VRF.
 func device(p lb.Peer) string { return cmp.Or(p.VRF, p.Interface) }
 
 // internetworkControl is the traffic class of routing protocols (RFC 4594, section 3.2).
 const internetworkControl = 0xc0
 
-// setHopOptions sets the traffic class, the TTL of sent packets, and the minimum TTL of received packets (0 accepts all). Over IPv6, it
-// also avoids temporary source addresses (RFC 8981). The source address is also the next hop, so it must not expire after a few hours.
+// setHopOptions sets the traffic class, the TTL of sent packets, and the minimum TTL of received
+// packets (0 accepts all). Over IPv6, it also avoids temporary source addresses (RFC 8981). The
+// source address is also the next hop, so it must not expire after a few hours.
 func setHopOptions(fd int, ipv4 bool, ttl, minTTL int) error {
 	options := []socketOption{
 		{"traffic class", unix.IPPROTO_IP, unix.IP_TOS, internetworkControl},
@@ -118,7 +122,8 @@ type socketOption struct {
 
 const maxTTL = 255
 
-// ttl returns the TTL of the packets to the router. TTL security needs the maximum (RFC 5082, section 3).
+// ttl returns the TTL of the packets to the router. TTL security needs the maximum (RFC 5082,
+// section 3).
 func ttl(p lb.Peer) int {
 	if singleHop(p) {
 		return 1
@@ -134,7 +139,8 @@ func minTTL(p lb.Peer) int {
 	return 0
 }
 
-// singleHop reports whether the session sends with a TTL of 1, the default for eBGP. The router must then be in the same network.
+// singleHop reports whether the session sends with a TTL of 1, the default for eBGP. The router
+// must then be in the same network.
 func singleHop(p lb.Peer) bool {
 	return !p.InOwnAS() && !p.MultiHop && !p.TTLSecurity
 }

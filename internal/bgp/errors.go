@@ -22,13 +22,17 @@ type sessionError struct {
 	// guess follows the text. It names the settings that may be wrong.
 	guess  string
 	notify *notification // the NOTIFICATION to send to the router, or nil
-	// withdraws is true if the router must remove the routes, even if it normally keeps them after a NOTIFICATION (RFC 8538).
+	// withdraws is true if the router must remove the routes, even if it normally keeps them after
+	// a NOTIFICATION (RFC 8538).
 	withdraws bool
-	// linkDown is true if no packet can reach the router, because the link to the router is down or has lost the local address.
+	// linkDown is true if no packet can reach the router, because the link to the router is down or
+	// has lost the local address.
 	linkDown bool
-	// vague is true if the error does not show the root cause, and may be only a consequence of an earlier error.
+	// vague is true if the error does not show the root cause, and may be only a consequence of an
+	// earlier error.
 	vague bool
-	// reconfigured is true if the session ended because its settings may have changed, on this node or on the router.
+	// reconfigured is true if the session ended because its settings may have changed, on this node
+	// or on the router.
 	reconfigured bool
 	// routerStops is true if the router has said that it stops BGP for this node.
 	routerStops bool
@@ -59,7 +63,8 @@ var (
 // errAwaitingBFD is the state of a session with bfdStrict until BFD has reported that the path is up.
 var errAwaitingBFD = &sessionError{reason: lb.BFDSessionDown, text: "waiting for BFD to come up, because the BGPPeer sets bfdStrict"}
 
-// initialPathError returns why a session has to wait for the first report of BFD, or nil if it need not wait.
+// initialPathError returns why a session has to wait for the first report of BFD, or nil if it need
+// not wait.
 func initialPathError(p lb.Peer) *sessionError {
 	if p.BFD != nil && p.BFDStrict {
 		return errAwaitingBFD
@@ -79,7 +84,8 @@ func errHoldTimer(holdTime time.Duration) *sessionError {
 	}
 }
 
-// errProtocol returns the error for a protocol violation. The format and its arguments describe what the router sent.
+// errProtocol returns the error for a protocol violation. The format and its arguments describe
+// what the router sent.
 func errProtocol(code, subcode uint8, data []byte, format string, a ...any) *sessionError {
 	return &sessionError{
 		reason: lb.ProtocolError, text: "the router sent " + fmt.Sprintf(format, a...),
@@ -87,8 +93,8 @@ func errProtocol(code, subcode uint8, data []byte, format string, a ...any) *ses
 	}
 }
 
-// errASNRefused returns the error for a router that refuses this node's ASN. The router does not say which ASN it expects. The parameter
-// "router" is the router's own ASN, or 0 if it is not known.
+// errASNRefused returns the error for a router that refuses this node's ASN. The router does not
+// say which ASN it expects. The parameter "router" is the router's own ASN, or 0 if it is not known.
 func errASNRefused(own, router uint32, n *notification) *sessionError {
 	text := fmt.Sprintf("the router does not accept this node's ASN %d", own)
 	if router != 0 {
@@ -113,14 +119,16 @@ func connectionError(operation string, err error) *sessionError {
 	case errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
 		return &sessionError{reason: lb.NoRoute, text: operation + ": there is no longer a route to the router"}
 	}
-	// Unwrap net.OpError: its text has the local port, so the same error would look new at each attempt.
+	// Unwrap net.OpError: its text has the local port, so the same error would look new at each
+	// attempt.
 	if op, ok := errors.AsType[*net.OpError](err); ok {
 		err = op.Err
 	}
 	return &sessionError{reason: lb.ConnectionLost, vague: true, text: fmt.Sprintf("%s: %v", operation, err)}
 }
 
-// dialError explains why a connection could not be opened. onLink is true if the router is in one of this node's networks.
+// dialError explains why a connection could not be opened. onLink is true if the router is in one
+// of this node's networks.
 func dialError(err error, p lb.Peer, onLink bool) *sessionError {
 	e := &sessionError{reason: lb.NoRoute, text: err.Error()}
 	switch {
@@ -149,8 +157,9 @@ func dialError(err error, p lb.Peer, onLink bool) *sessionError {
 	return e
 }
 
-// suspectTTLSecurity adds a possible cause to the error of a new connection that the router did not answer or ended without a reason. A router with
-// TTL security (RFC 5082) may accept the connection, and then drop the packets of a node that sends with a TTL of 1.
+// suspectTTLSecurity adds a possible cause to the error of a new connection that the router did not
+// answer or ended without a reason. A router with TTL security (RFC 5082) may accept the
+// connection, and then drop the packets of a node that sends with a TTL of 1.
 func suspectTTLSecurity(err *sessionError, p lb.Peer) *sessionError {
 	if err == nil || !singleHop(p) {
 		return err

@@ -57,7 +57,8 @@ func TestDialErrorSuggestsMultiHop(t *testing.T) {
 	}
 }
 
-// An error that repeats must have the same text each time, so that the speaker logs and reports the error only once.
+// An error that repeats must have the same text each time, so that the speaker logs and reports the
+// error only once.
 func TestConnectionErrorHasNoLocalPort(t *testing.T) {
 	text := func(port uint16) string {
 		return connectionError("read from the router", &net.OpError{

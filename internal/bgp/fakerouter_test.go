@@ -16,7 +16,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// startFakeRouter accepts connections on a loopback address, and calls the function "serve" for each connection.
+// startFakeRouter accepts connections on a loopback address, and calls the function "serve" for
+// each connection.
 func startFakeRouter(t testing.TB, address string, serve func(net.Conn)) netip.AddrPort {
 	t.Helper()
 	l, err := net.Listen("tcp", net.JoinHostPort(address, "0"))
@@ -120,7 +121,8 @@ func rawMessage(kind uint8, n int, body ...byte) []byte {
 	return append(append(m, body...), make([]byte, n-len(body))...)
 }
 
-// lastNotification reads until the connection ends, and returns the code of the speaker's NOTIFICATION, or 0.
+// lastNotification reads until the connection ends, and returns the code of the speaker's
+// NOTIFICATION, or 0.
 func lastNotification(from io.Reader) (code uint8) {
 	for {
 		kind, body, err := readMessage(from)

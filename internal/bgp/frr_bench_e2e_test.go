@@ -11,8 +11,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// BenchmarkFRRTenThousandRoutes measures the time until FRR has all routes over two sessions, the time until FRR has a new
-// community on every route, and the memory of this process.
+// BenchmarkFRRTenThousandRoutes measures the time until FRR has all routes over two sessions, the
+// time until FRR has a new community on every route, and the memory of this process.
 func BenchmarkFRRTenThousandRoutes(b *testing.B) {
 	for b.Loop() {
 		f := startFRR(b, ` neighbor 192.0.2.1 remote-as 64500

@@ -57,7 +57,8 @@ func TestFRRKeepsRoutesWhenThePeerChanges(t *testing.T) {
 	f.await("show bgp ipv4 unicast", "S>", "198.51.100.1/32")
 }
 
-// RFC 8538: the router keeps the routes when the hold timer expires, and removes them after a hard reset.
+// RFC 8538: the router keeps the routes when the hold timer expires, and removes them after a hard
+// reset.
 func TestFRRKeepsRoutesAfterANotification(t *testing.T) {
 	f := startFRR(t, " neighbor 192.0.2.1 remote-as 64500\n bgp graceful-restart\n bgp graceful-restart notification\n")
 	addSwitch(t)
@@ -74,7 +75,8 @@ func TestFRRKeepsRoutesAfterANotification(t *testing.T) {
 	f.await("show bgp ipv4 unicast", "No BGP prefixes displayed")
 }
 
-// RFC 8538 is off by default, because it would make the router keep the routes of a dead node for the whole restart time.
+// RFC 8538 is off by default, because it would make the router keep the routes of a dead node for
+// the whole restart time.
 func TestFRRRemovesTheRoutesOfADeadNodeAfterTheHoldTime(t *testing.T) {
 	f := startFRR(t, " neighbor 192.0.2.1 remote-as 64500\n bgp graceful-restart\n bgp graceful-restart notification\n")
 	addSwitch(t)

@@ -7,8 +7,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// identifier returns the BGP identifier of the speaker: the IPv4 address of the node, or else a hash of the node's name. A hash is
-// enough, because the identifier only has to be unique in the autonomous system (RFC 6286).
+// identifier returns the BGP identifier of the speaker: the IPv4 address of the node, or else a
+// hash of the node's name. A hash is enough, because the identifier only has to be unique in the
+// autonomous system (RFC 6286).
 func identifier(c Config) netip.Addr {
 	if isRouterID(c.Address) {
 		return c.Address
@@ -24,8 +25,8 @@ func identifier(c Config) netip.Addr {
 	}
 }
 
-// routerID returns the BGP identifier for a peer: the configured identifier, or else the speaker's. The speaker's identifier is the same for
-// all peers (RFC 4271, section 4.2).
+// routerID returns the BGP identifier for a peer: the configured identifier, or else the speaker's.
+// The speaker's identifier is the same for all peers (RFC 4271, section 4.2).
 func routerID(p lb.Peer, speaker netip.Addr) netip.Addr {
 	if isRouterID(p.RouterID) {
 		return p.RouterID
@@ -33,8 +34,8 @@ func routerID(p lb.Peer, speaker netip.Addr) netip.Addr {
 	return speaker
 }
 
-// isRouterID reports whether routers accept the address as a BGP identifier, which has to be a unicast host address (RFC 4271,
-// section 4.2).
+// isRouterID reports whether routers accept the address as a BGP identifier, which has to be a
+// unicast host address (RFC 4271, section 4.2).
 func isRouterID(a netip.Addr) bool {
 	return a.Is4() && a.As4()[0] != 0 && a.As4()[0] < 224 && !a.IsLoopback()
 }

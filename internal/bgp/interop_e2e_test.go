@@ -183,8 +183,9 @@ func TestFRRThatIsReplacedInAnUnnumberedSession(t *testing.T) {
 	awaitState(t, s, "tor", func(st lb.SessionState) bool { return established(1)(st) && st.Address != before.Address })
 }
 
-// There is a switch between the node and the router, so the router does not notice when the node's link is down or deleted. The router
-// accepts a new session only after it has learned that the old session has ended.
+// There is a switch between the node and the router, so the router does not notice when the node's
+// link is down or deleted. The router accepts a new session only after it has learned that the old
+// session has ended.
 func TestSessionWithFRRFollowsItsLink(t *testing.T) {
 	for node, router := range map[string]string{"192.0.2.1": "192.0.2.2", "2001:db8::1": "2001:db8::2"} {
 		f := startFRR(t, fmt.Sprintf(" neighbor %[1]s remote-as 64500\n address-family ipv6 unicast\n neighbor %[1]s activate\n", node))
@@ -219,7 +220,8 @@ func TestSessionWithFRRFollowsItsLink(t *testing.T) {
 	}
 }
 
-// DHCPv6 assigns addresses with the prefix length 128. Such an address has no network, so only the route shows that the router is on the link.
+// DHCPv6 assigns addresses with the prefix length 128. Such an address has no network, so only the
+// route shows that the router is on the link.
 func TestSessionWithHostPrefixAddressFollowsItsLink(t *testing.T) {
 	for node, router := range map[string]string{"192.0.2.1/32": "192.0.2.2", "2001:db8::1/128": "2001:db8::2"} {
 		address, _, _ := strings.Cut(node, "/")
@@ -269,7 +271,8 @@ func TestFRRReceivesShutdown(t *testing.T) {
 	f := startFRR(t, " neighbor 192.0.2.1 remote-as 64500\n")
 	s, stop := start(t, lb.Session{Peer: routerPeer("192.0.2.2"), Routes: []lb.Route{plain4}})
 	awaitState(t, s, "tor", established(1))
-	// Wait for the route first: FRR may miss the NOTIFICATION if the session ends right after the handshake.
+	// Wait for the route first: FRR may miss the NOTIFICATION if the session ends right after the
+	// handshake.
 	f.await("show bgp ipv4 unicast", "198.51.100.1/32")
 	stop()
 	f.await("show bgp neighbors 192.0.2.1", "Cease/Administrative Shutdown")

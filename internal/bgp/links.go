@@ -44,12 +44,13 @@ func (s *Speaker) watchLinks(ctx context.Context) {
 }
 
 const (
-	// linkCheckInterval is the shortest interval between two checks. The limit is needed because each new pod causes many link changes.
+	// linkCheckInterval is the shortest interval between two checks. The limit is needed because
+	// each new pod causes many link changes.
 	linkCheckInterval = 10 * time.Millisecond
 	// linkRetryInterval is the pause after a netlink error.
 	linkRetryInterval = 100 * time.Millisecond
-	// routeCheckInterval is the interval between checks of the routes to routers. Nodes may have thousands of routes that change often, so
-	// polling costs less than kernel notifications.
+	// routeCheckInterval is the interval between checks of the routes to routers. Nodes may have
+	// thousands of routes that change often, so polling costs less than kernel notifications.
 	routeCheckInterval = time.Second
 )
 
@@ -96,8 +97,9 @@ func pathTo(p lb.Peer, router netip.Addr) (path, error) {
 	return path{link: routes[0].LinkIndex, gateway: gateway.Unmap(), local: local.Unmap()}, nil
 }
 
-// checkPaths notifies sessions whose path has changed, and returns the current paths. It checks only sessions whose router may be
-// several hops away or whose link is unknown. For the other sessions, checkLinks is enough.
+// checkPaths notifies sessions whose path has changed, and returns the current paths. It checks
+// only sessions whose router may be several hops away or whose link is unknown. For the other
+// sessions, checkLinks is enough.
 func (s *Speaker) checkPaths(before map[*session]path) map[*session]path {
 	now := map[*session]path{}
 	for _, session := range s.allSessions() {
@@ -113,8 +115,8 @@ func (s *Speaker) checkPaths(before map[*session]path) map[*session]path {
 	return now
 }
 
-// pathChanged handles a new path to the router. If the session is down, it connects immediately. An established session sends a KEEPALIVE to
-// check that it still reaches the same router.
+// pathChanged handles a new path to the router. If the session is down, it connects immediately. An
+// established session sends a KEEPALIVE to check that it still reaches the same router.
 func (s *session) pathChanged(now path) {
 	if s.status.snapshot().Status == lb.Established {
 		s.probe.Notify()
@@ -131,11 +133,13 @@ type attempt struct {
 	links []interfaceAddresses
 	// local is the local address of the connection; invalid until the router has answered.
 	local netip.Addr
-	// removal is a timer that ends the connection unless the lost local address returns in time. It is nil while the node has the address.
+	// removal is a timer that ends the connection unless the lost local address returns in time. It
+	// is nil while the node has the address.
 	removal *time.Timer
 }
 
-// linksTo returns the links to the peer's network, including links that are down. The result is empty if the router is more than one hop away.
+// linksTo returns the links to the peer's network, including links that are down. The result is
+// empty if the router is more than one hop away.
 func (k kernel) linksTo(p lb.Peer, interfaces []interfaceAddresses) []interfaceAddresses {
 	links := slices.DeleteFunc(inVRFOf(p, netip.Addr{}, interfaces), func(i interfaceAddresses) bool {
 		return i.name != p.Interface && !i.isOnLink(p.Address)
@@ -143,7 +147,8 @@ func (k kernel) linksTo(p lb.Peer, interfaces []interfaceAddresses) []interfaceA
 	if len(links) > 0 || p.Interface != "" {
 		return links
 	}
-	// Addresses with the prefix length 32 or 128, such as DHCPv6 addresses, have no network. In that case, take the link from the route.
+	// Addresses with the prefix length 32 or 128, such as DHCPv6 addresses, have no network. In
+	// that case, take the link from the route.
 	path, err := k.pathTo(p, p.Address.Unmap())
 	if err != nil || path.gateway.IsValid() {
 		return nil
@@ -167,7 +172,8 @@ func downLink(links []interfaceAddresses) string {
 	return links[0].name
 }
 
-// lost returns an error if the links of the connection are down. A numbered session with ebgpMultiHop is never lost: it may take another path.
+// lost returns an error if the links of the connection are down. A numbered session with
+// ebgpMultiHop is never lost: it may take another path.
 func (a attempt) lost(p lb.Peer, interfaces []interfaceAddresses) *sessionError {
 	stillRuns := func(before interfaceAddresses) bool {
 		return slices.ContainsFunc(interfaces, func(now interfaceAddresses) bool { return now.index == before.index && now.running })
@@ -181,7 +187,8 @@ func (a attempt) lost(p lb.Peer, interfaces []interfaceAddresses) *sessionError 
 // oneHop reports whether the router has to be in the same network.
 func oneHop(p lb.Peer) bool { return singleHop(p) || p.TTLSecurity || p.Interface != "" }
 
-// used returns the links that the connection may use: the running link that has the local address, or else all links that were running.
+// used returns the links that the connection may use: the running link that has the local address,
+// or else all links that were running.
 func (a attempt) used() []interfaceAddresses {
 	running := slices.DeleteFunc(slices.Clone(a.links), func(i interfaceAddresses) bool { return !i.running })
 	if i := slices.IndexFunc(running, func(i interfaceAddresses) bool { return i.has(a.local) }); i >= 0 {
@@ -190,11 +197,12 @@ func (a attempt) used() []interfaceAddresses {
 	return running
 }
 
-// addressMoveTime is how long the local address of a connection may be missing. An address is briefly missing when it moves to another link,
-// such as a new bridge.
+// addressMoveTime is how long the local address of a connection may be missing. An address is
+// briefly missing when it moves to another link, such as a new bridge.
 const addressMoveTime = time.Second
 
-// checkAddress ends the connection when this node has lost its local address, because the router uses that address as the next hop.
+// checkAddress ends the connection when this node has lost its local address, because the router
+// uses that address as the next hop.
 func (a *attempt) checkAddress(p lb.Peer, interfaces []interfaceAddresses) {
 	removed := a.local.IsValid() && !slices.ContainsFunc(inVRFOf(p, a.local, interfaces), func(i interfaceAddresses) bool { return i.has(a.local) })
 	switch {
@@ -221,8 +229,9 @@ var errLinkChanged = &sessionError{reason: lb.Connecting, text: "a link to the r
 // errRouterReplaced ends an attempt to connect to the old router of an unnumbered session.
 var errRouterReplaced = &sessionError{reason: lb.Connecting, text: "another router has advertised itself"}
 
-// checkLinks ends the connection if its link is down, as routers do ("fast external failover"). If the session is down, it
-// connects immediately when a link to the router comes back or gets a different address.
+// checkLinks ends the connection if its link is down, as routers do ("fast external failover"). If
+// the session is down, it connects immediately when a link to the router comes back or gets a
+// different address.
 func (s *session) checkLinks(interfaces []interfaceAddresses) {
 	s.mu.Lock()
 	s.attempt.checkAddress(s.desired.Peer, interfaces)

@@ -68,8 +68,9 @@ func TestSessionFollowsItsLink(t *testing.T) {
 	}
 }
 
-// A packet that is sent while the link is down reaches the router much later, when the kernel retransmits the packet.
-// So the speaker sends nothing during the outage, and closes the old connection when the link is back.
+// A packet that is sent while the link is down reaches the router much later, when the kernel
+// retransmits the packet. So the speaker sends nothing during the outage, and closes the old
+// connection when the link is back.
 func TestConnectionIsClosedWhenItsLinkIsBack(t *testing.T) {
 	up := []interfaceAddresses{{name: "lan0", index: 2, running: true, prefixes: prefixes("192.0.2.1/24")}}
 	for name, down := range map[string][]interfaceAddresses{

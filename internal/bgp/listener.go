@@ -20,8 +20,8 @@ import (
 // bgpPort is the TCP port on which BGP speakers listen (RFC 4271, section 8.2.1).
 const bgpPort = 179
 
-// listenerKey identifies a listener. Each address family and VRF has its own listener. The key includes the VRF's interface index, so
-// that a recreated VRF gets a new listener.
+// listenerKey identifies a listener. Each address family and VRF has its own listener. The key
+// includes the VRF's interface index, so that a recreated VRF gets a new listener.
 type listenerKey struct {
 	ipv6  bool
 	vrf   string
@@ -41,10 +41,12 @@ type listener struct {
 	callers []caller
 }
 
-// listenRetryInterval is the pause after a listener could not be opened, for example because another program uses the port.
+// listenRetryInterval is the pause after a listener could not be opened, for example because
+// another program uses the port.
 const listenRetryInterval = 10 * time.Second
 
-// listeners accept connections from the routers of passive peers. Without passive peers, no port is open.
+// listeners accept connections from the routers of passive peers. Without passive peers, no port is
+// open.
 type listeners struct {
 	speaker *Speaker
 	open    map[listenerKey]listener
@@ -72,7 +74,8 @@ func runListeners(ctx context.Context, s *Speaker) {
 	l.update(nil)
 }
 
-// update opens and closes listeners as the sessions need them. It returns false if a listener could not be opened.
+// update opens and closes listeners as the sessions need them. It returns false if a listener could
+// not be opened.
 func (l *listeners) update(sessions map[listenerKey][]*session) (ok bool) {
 	for key, open := range l.open {
 		if !slices.Equal(open.callers, callers(sessions[key])) {
@@ -118,7 +121,8 @@ func (l *listeners) listen(key listenerKey, callers []caller) (problem string) {
 	return ""
 }
 
-// passiveSessions returns the sessions of passive peers, grouped by listener. It leaves out sessions whose router address is unknown.
+// passiveSessions returns the sessions of passive peers, grouped by listener. It leaves out
+// sessions whose router address is unknown.
 func passiveSessions(all []*session) map[listenerKey][]*session {
 	sessions := map[listenerKey][]*session{}
 	for _, session := range all {
@@ -151,9 +155,10 @@ func callers(sessions []*session) []caller {
 	return out
 }
 
-// listen opens a listener for the callers. samePort lists our listeners in other VRFs. With net.ipv4.tcp_l3mdev_accept=1, a listener
-// in the default VRF can share its port with these only if all have SO_REUSEPORT. The option is set only for a moment, so that no other BGP daemon
-// can take our connections.
+// listen opens a listener for the callers. samePort lists our listeners in other VRFs. With
+// net.ipv4.tcp_l3mdev_accept=1, a listener in the default VRF can share its port with these only if
+// all have SO_REUSEPORT. The option is set only for a moment, so that no other BGP daemon can take
+// our connections.
 func listen(key listenerKey, callers []caller, samePort []net.Listener) (net.Listener, error) {
 	sharePort(true, samePort...)
 	defer sharePort(false, samePort...)
@@ -183,7 +188,8 @@ func listen(key listenerKey, callers []caller, samePort []net.Listener) (net.Lis
 	return l, err
 }
 
-// sharePort sets or clears SO_REUSEPORT. If it cannot set the option, the next listener reports that the port is in use.
+// sharePort sets or clears SO_REUSEPORT. If it cannot set the option, the next listener reports
+// that the port is in use.
 func sharePort(on bool, listeners ...net.Listener) {
 	for _, l := range listeners {
 		if socket, err := l.(*net.TCPListener).SyscallConn(); err == nil {
@@ -208,7 +214,8 @@ func setListenerOptions(fd int, key listenerKey, callers []caller) error {
 	return setHopOptions(fd, !key.ipv6, maxTTL, lowestTTL(callers))
 }
 
-// lowestTTL returns the listener's minimum TTL: the lowest minTTL of all callers. setAcceptedOptions later sets each connection's own minimum.
+// lowestTTL returns the listener's minimum TTL: the lowest minTTL of all callers.
+// setAcceptedOptions later sets each connection's own minimum.
 func lowestTTL(callers []caller) int {
 	lowest := maxTTL
 	for _, c := range callers {
@@ -217,8 +224,9 @@ func lowestTTL(callers []caller) int {
 	return lowest
 }
 
-// acceptPause is the pause after a listener has passed a connection to a session, because a faulty router may connect again and again. The
-// listener also pauses after an error, such as too many open files.
+// acceptPause is the pause after a listener has passed a connection to a session, because a faulty
+// router may connect again and again. The listener also pauses after an error, such as too many
+// open files.
 const acceptPause = 10 * time.Millisecond
 
 // accept passes each connection to the session of its router, until the listener is closed.
@@ -234,7 +242,8 @@ func (l *listeners) accept(from net.Listener, vrf string) {
 	}
 }
 
-// pass gives a connection to the session of its router. If no session takes the connection, this method resets it and returns false.
+// pass gives a connection to the session of its router. If no session takes the connection, this
+// method resets it and returns false.
 func (l *listeners) pass(conn *net.TCPConn, vrf string) bool {
 	session := sessionFor(l.speaker.allSessions(), address(conn.RemoteAddr()), address(conn.LocalAddr()), vrf)
 	if session == nil || setAcceptedOptions(conn, session.peer()) != nil {
@@ -266,7 +275,8 @@ func address(a net.Addr) netip.Addr {
 	return netip.Addr{}
 }
 
-// setAcceptedOptions sets the socket options that depend on the peer. The connection cannot inherit them from the listener.
+// setAcceptedOptions sets the socket options that depend on the peer. The connection cannot inherit
+// them from the listener.
 func setAcceptedOptions(conn *net.TCPConn, p lb.Peer) error {
 	return withFD(conn, func(fd int) error { return setHopOptions(fd, address(conn.RemoteAddr()).Is4(), ttl(p), minTTL(p)) })
 }

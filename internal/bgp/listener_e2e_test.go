@@ -149,7 +149,8 @@ func TestRouterThatLostPower(t *testing.T) {
 	}
 }
 
-// forget removes a connection from the kernel without sending a packet to the other side: see TCP_REPAIR in linux/tcp.h.
+// forget removes a connection from the kernel without sending a packet to the other side: see
+// TCP_REPAIR in linux/tcp.h.
 func forget(t *testing.T, conn *net.TCPConn) {
 	t.Helper()
 	socket, err := conn.SyscallConn()

@@ -65,8 +65,8 @@ func TestPassiveSessionConnectsIfTheRouterDoesNot(t *testing.T) {
 	}
 }
 
-// When both sides connect at the same time, the router keeps one of the connections, depending on the BGP identifiers (RFC 4271,
-// section 6.8).
+// When both sides connect at the same time, the router keeps one of the connections, depending on
+// the BGP identifiers (RFC 4271, section 6.8).
 func TestCollisionOfConnections(t *testing.T) {
 	for keeps, closes := range map[string]string{"its own connection": "ours", "our connection": "its own"} {
 		synctest.Test(t, func(t *testing.T) {
@@ -100,8 +100,8 @@ func TestCollisionOfConnections(t *testing.T) {
 	}
 }
 
-// A router that lost power connects again before the hold timer of the old connection expires. The router resets the old connection
-// only when a packet of that connection arrives.
+// A router that lost power connects again before the hold timer of the old connection expires. The
+// router resets the old connection only when a packet of that connection arrives.
 func TestNewConnectionDuringAnEstablishedSession(t *testing.T) {
 	for _, restarted := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
@@ -143,9 +143,10 @@ func TestNewConnectionDuringAnEstablishedSession(t *testing.T) {
 	}
 }
 
-// With a TCP MD5 password, the node's kernel ignores TCP resets that have no signature. Some routers send such resets for old connections.
-// The old connection then seems silent.
-// To simulate this silence, the router has a small receive buffer and stops reading, so its kernel stops acknowledging data.
+// With a TCP MD5 password, the node's kernel ignores TCP resets that have no signature. Some
+// routers send such resets for old connections. The old connection then seems silent. To simulate
+// this silence, the router has a small receive buffer and stops reading, so its kernel stops
+// acknowledging data.
 func TestRouterReconnectsAndDoesNotAnswerOnTheOldConnection(t *testing.T) {
 	small := net.ListenConfig{Control: func(_, _ string, c syscall.RawConn) error {
 		return c.Control(func(fd uintptr) { _ = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_RCVBUF, 1) })

@@ -6,17 +6,20 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// maxHoldDown is how long a router may refuse a node after a failure (DampPeerOscillations in RFC 4271, section 8.1.1). BIRD's default limit is 300 s.
+// maxHoldDown is how long a router may refuse a node after a failure (DampPeerOscillations in RFC
+// 4271, section 8.1.1). BIRD's default limit is 300 s.
 const maxHoldDown = 5 * time.Minute
 
-// loss is the failure that ended an established session. The settings of that session were right. So for a while, failed attempts are
-// reported as consequences of the loss, without guesses about the settings. The zero value explains nothing.
+// loss is the failure that ended an established session. The settings of that session were right.
+// So for a while, failed attempts are reported as consequences of the loss, without guesses about
+// the settings. The zero value explains nothing.
 type loss struct {
 	cause *sessionError
 	at    time.Time
 }
 
-// lossOf returns the loss if the error ends an established session whose settings stay the same, and otherwise the zero value.
+// lossOf returns the loss if the error ends an established session whose settings stay the same,
+// and otherwise the zero value.
 func lossOf(state lb.SessionState, err *sessionError) loss {
 	if state.Status != lb.Established || err.reconfigured {
 		return loss{}
@@ -30,7 +33,8 @@ func (l loss) explains(err *sessionError) bool {
 		return false
 	}
 	hasOwnCause := isExplained(err.reason) && !err.vague
-	// A router that ends the session itself, and then ignores signed packets, may have got a new password.
+	// A router that ends the session itself, and then ignores signed packets, may have got a new
+	// password.
 	hasNewPassword := isExplained(l.cause.reason) && err.reason == lb.PasswordSuspected
 	return !hasOwnCause && !hasNewPassword
 }

@@ -10,15 +10,16 @@ import (
 	"github.com/osrg/gobgp/v4/pkg/packet/bgp"
 )
 
-// notification is the last message on a connection. It contains the reason why the sender closes the session (RFC 4271,
-// section 4.5).
+// notification is the last message on a connection. It contains the reason why the sender closes
+// the session (RFC 4271, section 4.5).
 type notification struct {
 	code, subcode uint8
 	data          []byte
 }
 
-// cease returns a notification for a session that ends without an error. The message, of up to 255 bytes, is for the
-// operators of the router. Only administrative shutdowns and resets carry a message (RFC 9003).
+// cease returns a notification for a session that ends without an error. The message, of up to 255
+// bytes, is for the operators of the router. Only administrative shutdowns and resets carry a
+// message (RFC 9003).
 func cease(subcode uint8, message string) *notification {
 	n := &notification{code: bgp.BGP_ERROR_CEASE, subcode: subcode}
 	if n.hasMessage() {
@@ -32,7 +33,8 @@ func (n *notification) asHardReset() *notification {
 	return &notification{code: bgp.BGP_ERROR_CEASE, subcode: bgp.BGP_ERROR_SUB_HARD_RESET, data: append([]byte{n.code, n.subcode}, n.data...)}
 }
 
-// parseNotification decodes the body of a NOTIFICATION. For a hard reset, it returns the wrapped notification, which has the reason.
+// parseNotification decodes the body of a NOTIFICATION. For a hard reset, it returns the wrapped
+// notification, which has the reason.
 func parseNotification(body []byte) (*notification, *sessionError) {
 	if len(body) < 2 {
 		return nil, errProtocol(bgp.BGP_ERROR_MESSAGE_HEADER_ERROR, bgp.BGP_ERROR_SUB_BAD_MESSAGE_LENGTH, nil, "a NOTIFICATION that is too short")
@@ -43,7 +45,8 @@ func parseNotification(body []byte) (*notification, *sessionError) {
 	return &notification{code: body[0], subcode: body[1], data: body[2:]}, nil
 }
 
-// capabilities returns the encoded capabilities in the data of an "unsupported capability" error (RFC 5492, section 5).
+// capabilities returns the encoded capabilities in the data of an "unsupported capability" error
+// (RFC 5492, section 5).
 func (n *notification) capabilities() (all [][]byte) {
 	for data := n.data; len(data) >= 2 && len(data) >= 2+int(data[1]); {
 		length := 2 + int(data[1])
@@ -58,13 +61,15 @@ func (n *notification) isVague() bool {
 	return n.code == bgp.BGP_ERROR_CEASE && (n.subcode == 0 || n.subcode == bgp.BGP_ERROR_SUB_CONNECTION_REJECTED)
 }
 
-// followsAnEdit reports whether the router ends the session in the way that puts new settings into effect.
+// followsAnEdit reports whether the router ends the session in the way that puts new settings into
+// effect.
 func (n *notification) followsAnEdit() bool {
 	return n.code == bgp.BGP_ERROR_CEASE &&
 		(n.subcode == bgp.BGP_ERROR_SUB_OTHER_CONFIGURATION_CHANGE || n.subcode == bgp.BGP_ERROR_SUB_ADMINISTRATIVE_RESET)
 }
 
-// announcesAStop reports whether the router stops BGP for this node. BIRD sends the first subcode when it exits, and FRR the second.
+// announcesAStop reports whether the router stops BGP for this node. BIRD sends the first subcode
+// when it exits, and FRR the second.
 func (n *notification) announcesAStop() bool {
 	return n.code == bgp.BGP_ERROR_CEASE &&
 		(n.subcode == bgp.BGP_ERROR_SUB_ADMINISTRATIVE_SHUTDOWN || n.subcode == bgp.BGP_ERROR_SUB_PEER_DECONFIGURED)
@@ -84,7 +89,8 @@ func (n *notification) String() string {
 	return s
 }
 
-// message returns the text from the router's operators (RFC 9003), without characters that cannot be printed.
+// message returns the text from the router's operators (RFC 9003), without characters that cannot
+// be printed.
 func (n *notification) message() string {
 	if !n.hasMessage() || len(n.data) == 0 {
 		return ""

@@ -70,7 +70,8 @@ func TestOnlyARouterThatKeepsRoutesAfterNotificationsGetsAHardReset(t *testing.T
 	}
 }
 
-// FuzzNotification checks that the text of any NOTIFICATION is safe to print in logs, events and terminals.
+// FuzzNotification checks that the text of any NOTIFICATION is safe to print in logs, events and
+// terminals.
 func FuzzNotification(f *testing.F) {
 	f.Add([]byte{6, 2, 3, 'b', 'y', 'e'})
 	f.Add([]byte{2, 2, 0, 0, 0xfb, 0xf4})

@@ -21,8 +21,8 @@ type openParams struct {
 	families []bgp.Family
 	// extendedNextHop offers IPv4 routes with an IPv6 next hop (RFC 8950).
 	extendedNextHop bool
-	// gracefulRestart asks the router to keep the routes during a restart. The field "restarting" is true from the start of the
-	// speaker until the session is first established (RFC 4724).
+	// gracefulRestart asks the router to keep the routes during a restart. The field "restarting"
+	// is true from the start of the speaker until the session is first established (RFC 4724).
 	gracefulRestart, restarting bool
 	restartTime                 time.Duration // how long the router keeps the routes
 	restartNotification         bool          // the N bit of RFC 8538
@@ -41,9 +41,11 @@ type negotiated struct {
 	// endOfRIB is true if the router expects the End-of-RIB marker (RFC 4724, section 2). It has
 	// then offered graceful restart, if only as a helper, whatever this speaker has offered.
 	endOfRIB bool
-	// gracefulRestart is true if the router keeps the routes when the connection ends without a NOTIFICATION.
+	// gracefulRestart is true if the router keeps the routes when the connection ends without a
+	// NOTIFICATION.
 	gracefulRestart bool
-	// restartNotification is true if the router also keeps the routes after a NOTIFICATION, except after a hard reset (RFC 8538).
+	// restartNotification is true if the router also keeps the routes after a NOTIFICATION, except
+	// after a hard reset (RFC 8538).
 	restartNotification bool
 }
 
@@ -84,8 +86,8 @@ func (o openParams) bytes() ([]byte, error) {
 	return m.Serialize()
 }
 
-// restartCapability returns the graceful restart capability. Its Forwarding State bit is set, because the kernel keeps forwarding packets
-// while the speaker restarts.
+// restartCapability returns the graceful restart capability. Its Forwarding State bit is set,
+// because the kernel keeps forwarding packets while the speaker restarts.
 func (o openParams) restartCapability() bgp.ParameterCapabilityInterface {
 	tuples := []*bgp.CapGracefulRestartTuple{}
 	for _, f := range o.families {
@@ -94,8 +96,8 @@ func (o openParams) restartCapability() bgp.ParameterCapabilityInterface {
 	return bgp.NewCapGracefulRestart(o.restarting, o.restartNotification, uint16(o.restartTime/time.Second), tuples)
 }
 
-// omit removes a capability from the OPEN. The argument is the encoded capability (RFC 5492, section 4).
-// The result is false if the capability is not in the OPEN, or is mandatory.
+// omit removes a capability from the OPEN. The argument is the encoded capability (RFC 5492,
+// section 4). The result is false if the capability is not in the OPEN, or is mandatory.
 func (o *openParams) omit(capability []byte) bool {
 	before := *o
 	switch bgp.BGPCapabilityCode(capability[0]) {
@@ -144,7 +146,8 @@ func (o openParams) negotiate(body []byte, p lb.Peer) (negotiated, *sessionError
 	return n, o.check(n, open, p)
 }
 
-// parseOpen decodes the body of an OPEN. It turns a panic in GoBGP's decoder into an error, because a router can send arbitrary bytes.
+// parseOpen decodes the body of an OPEN. It turns a panic in GoBGP's decoder into an error, because
+// a router can send arbitrary bytes.
 func parseOpen(body []byte) (open *bgp.BGPOpen, err *sessionError) {
 	invalid := func(reason any) *sessionError {
 		return errProtocol(bgp.BGP_ERROR_OPEN_MESSAGE_ERROR, 0, nil, "an invalid OPEN: %v", reason)
@@ -161,8 +164,8 @@ func parseOpen(body []byte) (open *bgp.BGPOpen, err *sessionError) {
 	return open, nil
 }
 
-// readCapabilities reads the router's capabilities, and returns its address families. If the router lists no family, the result is IPv4
-// (RFC 4760, section 8).
+// readCapabilities reads the router's capabilities, and returns its address families. If the router
+// lists no family, the result is IPv4 (RFC 4760, section 8).
 func (n *negotiated) readCapabilities(open *bgp.BGPOpen) []bgp.Family {
 	var families []bgp.Family
 	for _, parameter := range open.OptParams {

@@ -21,17 +21,20 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// routerDiscovery finds the router of an unnumbered session. It listens for router advertisements (RFC 4861, section 6), and reads the
-// kernel's neighbor table. It also sends advertisements, so that the router finds this node. These advertisements have a router lifetime of
-// 0, because this node is not a default router.
+// routerDiscovery finds the router of an unnumbered session. It listens for router advertisements
+// (RFC 4861, section 6), and reads the kernel's neighbor table. It also sends advertisements, so
+// that the router finds this node. These advertisements have a router lifetime of 0, because this
+// node is not a default router.
 type routerDiscovery struct {
 	link string
-	// searching reports whether the session is down. Router solicitations are sent only while the session is down.
+	// searching reports whether the session is down. Router solicitations are sent only while the
+	// session is down.
 	searching func() bool
 	updated   wake.Signal // signals a change of d.routers or d.problem
 
 	mu sync.Mutex
-	// routers holds the addresses of the known routers, with zones. The session uses the first; the others were discovered later.
+	// routers holds the addresses of the known routers, with zones. The session uses the first; the
+	// others were discovered later.
 	routers []netip.Addr
 	problem string // why discovery fails; empty if it works
 	// pinned means that the router was known from the start, and that no other one may take its place.
@@ -39,11 +42,14 @@ type routerDiscovery struct {
 }
 
 const (
-	// advertiseInterval is the interval between router advertisements. FRR has the same default for unnumbered sessions.
+	// advertiseInterval is the interval between router advertisements. FRR has the same default for
+	// unnumbered sessions.
 	advertiseInterval = 10 * time.Second
-	// solicitInterval is the interval between router solicitations while the session is down. It equals MIN_DELAY_BETWEEN_RAS (RFC 4861, section 10).
+	// solicitInterval is the interval between router solicitations while the session is down. It
+	// equals MIN_DELAY_BETWEEN_RAS (RFC 4861, section 10).
 	solicitInterval = 3 * time.Second
-	// minAdvertiseInterval is the shortest interval between advertisements (MIN_DELAY_BETWEEN_RAS of RFC 4861, section 10).
+	// minAdvertiseInterval is the shortest interval between advertisements (MIN_DELAY_BETWEEN_RAS
+	// of RFC 4861, section 10).
 	minAdvertiseInterval = 3 * time.Second
 	// maxAnswerDelay limits the delay of answers to solicitations (RFC 4861, section 6.2.6).
 	maxAnswerDelay = 500 * time.Millisecond
@@ -55,7 +61,8 @@ func newRouterDiscovery(link string, searching func() bool) *routerDiscovery {
 	return &routerDiscovery{link: link, searching: searching, updated: wake.New()}
 }
 
-// pin makes a link-local gateway the only router. The node still advertises itself, so that the router finds it. An invalid address changes nothing.
+// pin makes a link-local gateway the only router. The node still advertises itself, so that the
+// router finds it. An invalid address changes nothing.
 func (d *routerDiscovery) pin(router netip.Addr) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -65,7 +72,8 @@ func (d *routerDiscovery) pin(router netip.Addr) {
 	}
 }
 
-// updates returns a channel that signals that the router may have changed. For a numbered session, d is nil, and the result is nil.
+// updates returns a channel that signals that the router may have changed. For a numbered session,
+// d is nil, and the result is nil.
 func (d *routerDiscovery) updates() <-chan struct{} {
 	if d == nil {
 		return nil
@@ -73,7 +81,8 @@ func (d *routerDiscovery) updates() <-chan struct{} {
 	return d.updated
 }
 
-// await waits for the router's address and returns it. While no router is known, it calls the function "report" with the reason.
+// await waits for the router's address and returns it. While no router is known, it calls the
+// function "report" with the reason.
 func (d *routerDiscovery) await(ctx context.Context, report func(why string)) (netip.Addr, *sessionError) {
 	for {
 		router, problem := d.current()
@@ -99,7 +108,8 @@ func (d *routerDiscovery) current() (netip.Addr, string) {
 	return netip.Addr{}, cmp.Or(d.problem, "no router has advertised itself on interface "+d.link)
 }
 
-// maxRouters limits the number of remembered routers, since any host on the link can pretend to be a router.
+// maxRouters limits the number of remembered routers, since any host on the link can pretend to be
+// a router.
 const maxRouters = 16
 
 // add records a router that has advertised itself. It reports whether the router is new.
@@ -114,8 +124,8 @@ func (d *routerDiscovery) add(router netip.Addr) bool {
 	return true
 }
 
-// acknowledge clears the signal d.updated, unless a second router is known. In that case the signal stays set, so that the session
-// stops dialing the first router, which may have been replaced.
+// acknowledge clears the signal d.updated, unless a second router is known. In that case the signal
+// stays set, so that the session stops dialing the first router, which may have been replaced.
 func (d *routerDiscovery) acknowledge() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -128,8 +138,9 @@ func (d *routerDiscovery) acknowledge() {
 	}
 }
 
-// next returns the router for the next attempt. If another router is known, this method first forgets the current router. Call this method
-// while the session is down. A forgotten router is added again with its next advertisement.
+// next returns the router for the next attempt. If another router is known, this method first
+// forgets the current router. Call this method while the session is down. A forgotten router is
+// added again with its next advertisement.
 func (d *routerDiscovery) next() netip.Addr {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -182,8 +193,9 @@ func (d *routerDiscovery) open(ctx context.Context) error {
 	return d.exchange(ctx, conn, link, own)
 }
 
-// withIndexAsName returns a copy of the interface with its index as its name. A numeric name bypasses the interface cache of package net.
-// That cache keeps the old index for up to a minute after an interface is recreated with the same name.
+// withIndexAsName returns a copy of the interface with its index as its name. A numeric name
+// bypasses the interface cache of package net. That cache keeps the old index for up to a minute
+// after an interface is recreated with the same name.
 func withIndexAsName(link *net.Interface) *net.Interface {
 	renamed := *link
 	renamed.Name = strconv.Itoa(link.Index)
@@ -195,7 +207,8 @@ var (
 	allRouters = netip.MustParseAddr("ff02::2")
 )
 
-// filterRouterMessages makes the kernel drop all messages except router advertisements and router solicitations.
+// filterRouterMessages makes the kernel drop all messages except router advertisements and router
+// solicitations.
 func filterRouterMessages(conn *ndp.Conn) error {
 	var filter ipv6.ICMPFilter
 	filter.SetAll(true)
@@ -218,8 +231,8 @@ func (d *routerDiscovery) readNeighborTable(link *net.Interface) {
 	}
 }
 
-// exchange sends advertisements, both at intervals and in answer to solicitations. It also receives the advertisements of routers, and
-// sends solicitations while the session is down.
+// exchange sends advertisements, both at intervals and in answer to solicitations. It also receives
+// the advertisements of routers, and sends solicitations while the session is down.
 func (d *routerDiscovery) exchange(ctx context.Context, conn *ndp.Conn, link *net.Interface, own netip.Addr) error {
 	var advertised, solicited time.Time
 	for next := time.Now(); ; {
@@ -252,8 +265,9 @@ func (d *routerDiscovery) exchange(ctx context.Context, conn *ndp.Conn, link *ne
 	}
 }
 
-// answerTime returns when to advertise this node to a router that does not know it yet. The advertisement follows a random delay, and comes
-// at least minAdvertiseInterval after the previous one (RFC 4861, section 6.2.6).
+// answerTime returns when to advertise this node to a router that does not know it yet. The
+// advertisement follows a random delay, and comes at least minAdvertiseInterval after the previous
+// one (RFC 4861, section 6.2.6).
 func answerTime(advertised, now time.Time, random float64) time.Time {
 	answer, earliest := now.Add(time.Duration(random*float64(maxAnswerDelay))), advertised.Add(minAdvertiseInterval)
 	if answer.Before(earliest) {
@@ -280,7 +294,8 @@ func (d *routerDiscovery) advertise(conn *ndp.Conn, link *net.Interface) error {
 	return nil
 }
 
-// receive reads one message. The result "unaware" is true if the sender may not know this node yet: it sent a solicitation, or is a new router.
+// receive reads one message. The result "unaware" is true if the sender may not know this node yet:
+// it sent a solicitation, or is a new router.
 func (d *routerDiscovery) receive(conn *ndp.Conn, own netip.Addr) (unaware bool, err error) {
 	packet := make([]byte, 64)
 	n, control, from, err := conn.ReadRaw(packet)
@@ -292,7 +307,8 @@ func (d *routerDiscovery) receive(conn *ndp.Conn, own netip.Addr) (unaware bool,
 	return isNew || kind == ipv6.ICMPTypeRouterSolicitation, nil
 }
 
-// routerMessage returns the type of a valid message from the same link (RFC 4861, sections 6.1.1 and 6.1.2). It returns 0 for other messages.
+// routerMessage returns the type of a valid message from the same link (RFC 4861, sections 6.1.1
+// and 6.1.2). It returns 0 for other messages.
 func routerMessage(packet []byte, hopLimit int, from netip.Addr) ipv6.ICMPType {
 	if hopLimit != ndp.HopLimit || len(packet) < 8 || packet[1] != 0 {
 		return 0

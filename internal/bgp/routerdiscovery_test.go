@@ -94,7 +94,8 @@ func TestAnswersToSolicitationsArePaced(t *testing.T) {
 	}
 }
 
-// The new router may advertise itself just before the session dials the old router, which no longer answers.
+// The new router may advertise itself just before the session dials the old router, which no longer
+// answers.
 func TestAnAttemptToConnectToAReplacedRouterEndsImmediately(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		speaker, peer := newPipeSpeaker(t, func(ctx context.Context, _ lb.Peer, _ netip.AddrPort) (net.Conn, error) {

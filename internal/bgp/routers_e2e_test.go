@@ -18,7 +18,8 @@ import (
 	"github.com/herald-lb/herald/internal/net/nstest"
 )
 
-// The tests with the build tag e2e need root, iproute2, frr and bird2. Each test starts a new router in a separate network namespace:
+// The tests with the build tag e2e need root, iproute2, frr and bird2. Each test starts a new
+// router in a separate network namespace:
 //
 //	namespace of the test process            namespace bgp-PID
 //	lan0 192.0.2.1, 2001:db8::1   ── veth ──   lan1 192.0.2.2, 2001:db8::2, FRR or BIRD
@@ -127,7 +128,8 @@ type frr struct {
 // startFRR starts FRR, and adds the given lines to the section "router bgp 64512" of its configuration.
 func startFRR(t testing.TB, lines string) *frr { return startFRROnPort(t, "179", lines) }
 
-// startFRROnPort starts FRR with the given BGP port. With port 0, FRR does not listen, and only opens connections.
+// startFRROnPort starts FRR with the given BGP port. With port 0, FRR does not listen, and only
+// opens connections.
 func startFRROnPort(t testing.TB, port, lines string) *frr {
 	t.Helper()
 	createRouterNamespace(t)

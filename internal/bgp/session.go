@@ -12,8 +12,8 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// session holds the desired state of one peer, and the events that its connector has not handled yet. All methods may be called from any
-// goroutine.
+// session holds the desired state of one peer, and the events that its connector has not handled
+// yet. All methods may be called from any goroutine.
 type session struct {
 	speaker *Speaker
 	status  *status
@@ -86,7 +86,8 @@ func (s *session) routes() []lb.Route {
 	return s.desired.Routes
 }
 
-// router returns the address of the router. The address is invalid while the router of an unnumbered session is unknown.
+// router returns the address of the router. The address is invalid while the router of an
+// unnumbered session is unknown.
 func (s *session) router() netip.Addr { return s.status.snapshot().Address.Unmap() }
 
 func (s *session) setRouter(address netip.Addr) {
@@ -94,7 +95,8 @@ func (s *session) setRouter(address netip.Addr) {
 	s.speaker.callersChanged.Notify()
 }
 
-// setPathDown ends the connection. The session then waits for the path in awaitPath before it connects again.
+// setPathDown ends the connection. The session then waits for the path in awaitPath before it
+// connects again.
 func (s *session) setPathDown(err *sessionError) {
 	s.status.setPathDown(err)
 	s.mu.Lock()
@@ -110,9 +112,10 @@ func (s *session) setPathUp() {
 	}
 }
 
-// offer gives the session a connection that the router has opened. The session uses only one connection at a time, and switches to
-// conn only when the current connection fails. So this node never has to resolve a collision (RFC 4271, section 6.8). If the router
-// prefers conn, the router itself closes the current connection.
+// offer gives the session a connection that the router has opened. The session uses only one
+// connection at a time, and switches to conn only when the current connection fails. So this node
+// never has to resolve a collision (RFC 4271, section 6.8). If the router prefers conn, the router
+// itself closes the current connection.
 func (s *session) offer(conn net.Conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -129,8 +132,8 @@ func (s *session) offer(conn net.Conn) {
 	}
 }
 
-// endIncoming closes a waiting connection from the router. It is called after the session has ended. The lock makes sure that s.offer does
-// not add another connection.
+// endIncoming closes a waiting connection from the router. It is called after the session has
+// ended. The lock makes sure that s.offer does not add another connection.
 func (s *session) endIncoming() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -145,7 +148,8 @@ func (s *session) closeIncoming() {
 	}
 }
 
-// refuseIncoming closes the connection that the router has opened, because the session is established over another connection.
+// refuseIncoming closes the connection that the router has opened, because the session is
+// established over another connection.
 func (s *session) refuseIncoming() {
 	select {
 	case conn := <-s.incoming:

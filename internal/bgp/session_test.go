@@ -142,7 +142,8 @@ func TestNextHopsFollowTheAddressesOfTheInterface(t *testing.T) {
 	})
 }
 
-// BFD usually comes up just after the BGP session. This event must not make the session skip the pause after a later failure.
+// BFD usually comes up just after the BGP session. This event must not make the session skip the
+// pause after a later failure.
 func TestPathUpDuringASessionDoesNotSkipALaterPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, r, _ := establishPipe(t)
@@ -231,7 +232,8 @@ func TestBFDStrictOfAnExistingPeer(t *testing.T) {
 	})
 }
 
-// The new router has a different link-local address. BFD has reported only that the path to the old router is down.
+// The new router has a different link-local address. BFD has reported only that the path to the old
+// router is down.
 func TestUnnumberedSessionFollowsAReplacedRouter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &pipeRouter{open: routerOpenWith(func(o *openParams) { o.families = bothFamilies })}
@@ -257,7 +259,8 @@ func TestUnnumberedSessionFollowsAReplacedRouter(t *testing.T) {
 	})
 }
 
-// Another host on the link may advertise itself, too, for example a second router without BGP. BFD needs seconds to reach the right router.
+// Another host on the link may advertise itself, too, for example a second router without BGP. BFD
+// needs seconds to reach the right router.
 func TestStrictUnnumberedSessionWithTwoAdvertisingRouters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &pipeRouter{open: routerOpenWith(func(o *openParams) { o.families = bothFamilies })}
@@ -295,7 +298,8 @@ func TestStrictUnnumberedSessionWithTwoAdvertisingRouters(t *testing.T) {
 	})
 }
 
-// The kernel needs seconds to notice that the old router does not answer. The session must switch to the new router without that delay.
+// The kernel needs seconds to notice that the old router does not answer. The session must switch
+// to the new router without that delay.
 func TestAttemptToConnectToAReplacedRouterEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &pipeRouter{open: routerOpenWith(func(o *openParams) { o.families = bothFamilies })}
@@ -321,7 +325,8 @@ func TestAttemptToConnectToAReplacedRouterEnds(t *testing.T) {
 	})
 }
 
-// If a router answers BFD control packets but does not forward, the Echo function fails every time BFD comes up.
+// If a router answers BFD control packets but does not forward, the Echo function fails every time
+// BFD comes up.
 func TestSessionRetriesSlowlyWhileBFDFlaps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, r, _ := establishPipe(t)
@@ -351,7 +356,8 @@ func TestPathUpEndsThePause(t *testing.T) {
 	})
 }
 
-// If the new session connected before the old session has ended, the router would treat the two connections as a collision.
+// If the new session connected before the old session has ended, the router would treat the two
+// connections as a collision.
 func TestRenamedPeerConnectsAfterTheOldSessionEnded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, r, peer := establishPipe(t)
@@ -367,7 +373,8 @@ func TestRenamedPeerConnectsAfterTheOldSessionEnded(t *testing.T) {
 	})
 }
 
-// The Restart State bit means that the speaker has restarted, not that a session was reset (RFC 4724, section 3).
+// The Restart State bit means that the speaker has restarted, not that a session was reset (RFC
+// 4724, section 3).
 func TestChangedConfigurationIsNotARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, _, peer := establishPipe(t)

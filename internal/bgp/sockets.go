@@ -26,7 +26,8 @@ type tcpSocket struct {
 // shortestOpen is the length of an OPEN without parameters (RFC 4271, section 4.2).
 const shortestOpen = 29
 
-// socketQuery selects sockets in the kernel, because a node may have many thousands. The port 0 matches all ports.
+// socketQuery selects sockets in the kernel, because a node may have many thousands. The port 0
+// matches all ports.
 type socketQuery struct {
 	states                uint32 // one bit for each state
 	localPort, remotePort uint16
@@ -42,7 +43,8 @@ func otherSockets(q socketQuery) ([]tcpSocket, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A socket that this process has just closed or opened is missing in its files, but also in one of the two lists.
+	// A socket that this process has just closed or opened is missing in its files, but also in one
+	// of the two lists.
 	after, err := listSockets(q)
 	return slices.DeleteFunc(after, func(s tcpSocket) bool {
 		lasted := slices.ContainsFunc(before, func(b tcpSocket) bool { return b.inode == s.inode })
@@ -65,7 +67,8 @@ func ownFiles() (map[string]bool, error) {
 	return names, nil
 }
 
-// listSockets leaves out the sockets without an inode: no process has accepted them yet, or their process has closed them.
+// listSockets leaves out the sockets without an inode: no process has accepted them yet, or their
+// process has closed them.
 func listSockets(q socketQuery) (out []tcpSocket, err error) {
 	for _, family := range []uint8{unix.AF_INET, unix.AF_INET6} {
 		request := nl.NewNetlinkRequest(nl.SOCK_DIAG_BY_FAMILY, unix.NLM_F_DUMP)

@@ -20,9 +20,11 @@ import (
 type Config struct {
 	// Node is the name of this node.
 	Node lb.NodeName
-	// Address is the address of this node. If it is an IPv4 address, it is the BGP identifier of the speaker.
+	// Address is the address of this node. If it is an IPv4 address, it is the BGP identifier of
+	// the speaker.
 	Address netip.Addr
-	// NodeStops reports whether the whole node is shutting down, not only the speaker. A nil function counts as false.
+	// NodeStops reports whether the whole node is shutting down, not only the speaker. A nil
+	// function counts as false.
 	NodeStops func() bool
 }
 
@@ -54,8 +56,8 @@ type kernel struct {
 	listen             func(key listenerKey, callers []caller, samePort []net.Listener) (net.Listener, error)
 }
 
-// handshakeTimeout limits the wait for the router's OPEN. RFC 4271, section 8.2.2, suggests 4 minutes. With a shorter timeout, the session
-// recovers sooner from a router that hangs.
+// handshakeTimeout limits the wait for the router's OPEN. RFC 4271, section 8.2.2, suggests 4
+// minutes. With a shorter timeout, the session recovers sooner from a router that hangs.
 const handshakeTimeout = 30 * time.Second
 
 // New returns a Speaker. The Speaker opens no connections until Start is called.
@@ -76,8 +78,9 @@ func New(logger log.Logger, c Config) *Speaker {
 	}
 }
 
-// Start runs the sessions until ctx ends. Then it closes them and returns. Routers receive a shutdown message (RFC 9003). Routers with graceful
-// restart receive this message only if the node shuts down. If only the speaker restarts, these routers keep the routes (RFC 4724).
+// Start runs the sessions until ctx ends. Then it closes them and returns. Routers receive a
+// shutdown message (RFC 9003). Routers with graceful restart receive this message only if the node
+// shuts down. If only the speaker restarts, these routers keep the routes (RFC 4724).
 func (s *Speaker) Start(ctx context.Context) error {
 	s.mu.Lock()
 	s.started = true
@@ -104,8 +107,8 @@ func (s *Speaker) Start(ctx context.Context) error {
 	return nil
 }
 
-// run starts a session, but first waits for the end of the previous session with the same router. A router treats two connections from one
-// address as a collision.
+// run starts a session, but first waits for the end of the previous session with the same router. A
+// router treats two connections from one address as a collision.
 func (s *Speaker) run(session, previous *session) {
 	s.running.Go(func() {
 		defer close(session.ended)
@@ -119,8 +122,9 @@ func (s *Speaker) run(session, previous *session) {
 	})
 }
 
-// Set replaces the desired state: the sessions of this node, with the routes for each peer. Only the differences are applied.
-// Set does not block, and may be called from any goroutine. The Speaker keeps the slices, so the caller must not change them.
+// Set replaces the desired state: the sessions of this node, with the routes for each peer. Only
+// the differences are applied. Set does not block, and may be called from any goroutine. The
+// Speaker keeps the slices, so the caller must not change them.
 func (s *Speaker) Set(sessions []lb.Session) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -200,12 +204,13 @@ func (s *Speaker) States() []lb.SessionState {
 	return states
 }
 
-// Changed signals that the result of States has changed. Changes of the message counters are not signaled.
+// Changed signals that the result of States has changed. Changes of the message counters are not
+// signaled.
 func (s *Speaker) Changed() <-chan struct{} { return s.changed }
 
-// PathDown closes the session with a peer immediately, because BFD reports that the path is down. The session stays down until PathUp is
-// called. Without bfdStrict, it stays down for at most maxPathWait. The parameter "diagnostic" is BFD's reason.
-// Peers without a session are ignored.
+// PathDown closes the session with a peer immediately, because BFD reports that the path is down.
+// The session stays down until PathUp is called. Without bfdStrict, it stays down for at most
+// maxPathWait. The parameter "diagnostic" is BFD's reason. Peers without a session are ignored.
 func (s *Speaker) PathDown(p lb.SessionName, diagnostic string) {
 	if session := s.session(p); session != nil {
 		session.setPathDown(errPathDown(diagnostic))

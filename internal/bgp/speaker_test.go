@@ -266,7 +266,8 @@ func TestNoNotificationBeforeGracefulRestart(t *testing.T) {
 	}
 }
 
-// Without a NOTIFICATION, a router with graceful restart would keep the routes of a neighbor that never comes back.
+// Without a NOTIFICATION, a router with graceful restart would keep the routes of a neighbor that
+// never comes back.
 func TestNotificationWhenThePeerChanges(t *testing.T) {
 	for _, c := range []struct {
 		name   string

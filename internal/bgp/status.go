@@ -24,12 +24,15 @@ type status struct {
 	state lb.SessionState
 	// routes is the number of routes that the router should have.
 	routes int
-	// pathDown is set while BFD reports that the path is down. During that time, the state is Idle, whatever the connection does.
+	// pathDown is set while BFD reports that the path is down. During that time, the state is Idle,
+	// whatever the connection does.
 	pathDown *sessionError
-	// explanation is the text of the error that state.DownReason comes from. vagueErrors counts the vague errors since then.
+	// explanation is the text of the error that state.DownReason comes from. vagueErrors counts the
+	// vague errors since then.
 	explanation string
 	vagueErrors int
-	// loss is the failure that ended the last established session, until the router gives another reason.
+	// loss is the failure that ended the last established session, until the router gives another
+	// reason.
 	loss loss
 	// everEstablished is true once this process has established a session with the router.
 	everEstablished bool
@@ -49,8 +52,9 @@ func newStatus(logger log.Logger, changed wake.Signal, desired lb.Session) *stat
 	return s
 }
 
-// inherit copies state from the previous session of the same peer. It copies the router's address only if the router is the same.
-// It copies pathDown and the last error only if bfdStrict is unchanged too.
+// inherit copies state from the previous session of the same peer. It copies the router's address
+// only if the router is the same. It copies pathDown and the last error only if bfdStrict is
+// unchanged too.
 func (s *status) inherit(previous *status, sameRouter, sameStrict bool) {
 	previous.mu.Lock()
 	defer previous.mu.Unlock()
@@ -78,7 +82,8 @@ func (s *status) snapshot() lb.SessionState {
 	return state
 }
 
-// update calls the function change on the state. If the state differs afterwards, update notifies s.changed and logs the change.
+// update calls the function change on the state. If the state differs afterwards, update notifies
+// s.changed and logs the change.
 func (s *status) update(change func(*lb.SessionState)) {
 	s.mu.Lock()
 	before := s.state
@@ -103,7 +108,8 @@ func (s *status) update(change func(*lb.SessionState)) {
 	}
 }
 
-// log writes a message when the session is established, when it ends, and when it is down for a new reason.
+// log writes a message when the session is established, when it ends, and when it is down for a new
+// reason.
 func (s *status) log(before, after lb.SessionState) {
 	wasEstablished, isEstablished := before.Status == lb.Established, after.Status == lb.Established
 	logger := log.With(level.Info(s.logger), "address", after.Address)
@@ -144,9 +150,10 @@ func setIdle(state *lb.SessionState, reason lb.Reason, text string) {
 	state.LastError = text
 }
 
-// fail records why a connection ended, or could not be opened. A router often gives its reason only once, for example when its prefix limit
-// is exceeded. Afterwards, it refuses or closes each connection without a reason. These vague errors do not replace the reason that the router
-// gave, but follow it: the cause may have changed since.
+// fail records why a connection ended, or could not be opened. A router often gives its reason only
+// once, for example when its prefix limit is exceeded. Afterwards, it refuses or closes each
+// connection without a reason. These vague errors do not replace the reason that the router gave,
+// but follow it: the cause may have changed since.
 func (s *status) fail(err *sessionError) {
 	s.update(func(state *lb.SessionState) {
 		switch {
@@ -167,8 +174,9 @@ func (s *status) fail(err *sessionError) {
 
 const nowRefuses = "; the router now refuses connections"
 
-// presentFailure returns the text that follows the router's last reason. Routers close a connection or two before they repeat their reason, and
-// each change of the text is a write to Kubernetes. So such errors count only if they go on.
+// presentFailure returns the text that follows the router's last reason. Routers close a connection
+// or two before they repeat their reason, and each change of the text is a write to Kubernetes. So
+// such errors count only if they go on.
 func presentFailure(err *sessionError, vagueErrors int) string {
 	const persistent = 3
 	switch {
@@ -180,7 +188,8 @@ func presentFailure(err *sessionError, vagueErrors int) string {
 	return ""
 }
 
-// isExplained reports whether the reason comes from a message of the router: a NOTIFICATION, a wrong ASN or a protocol error.
+// isExplained reports whether the reason comes from a message of the router: a NOTIFICATION, a
+// wrong ASN or a protocol error.
 func isExplained(r lb.Reason) bool {
 	return r == lb.NotificationReceived || r == lb.WrongASN || r == lb.ProtocolError
 }
@@ -194,7 +203,8 @@ func (s *status) setRoutes(routes int) {
 	s.update(func(*lb.SessionState) { s.routes = routes })
 }
 
-// setAdvertised records how many routes the router has, and how many are pending. If omittedFamily is set, the router gets no routes of that family.
+// setAdvertised records how many routes the router has, and how many are pending. If omittedFamily
+// is set, the router gets no routes of that family.
 func (s *status) setAdvertised(advertised, pending int, omittedFamily string) {
 	s.update(func(state *lb.SessionState) {
 		state.Advertised = advertised
@@ -213,7 +223,8 @@ func (s *status) setPathDown(err *sessionError) {
 	})
 }
 
-// setListenProblem records why this node cannot accept connections from the router. Pass "" if listening works or is not needed.
+// setListenProblem records why this node cannot accept connections from the router. Pass "" if
+// listening works or is not needed.
 func (s *status) setListenProblem(problem string) {
 	if problem != "" && problem != s.snapshot().ListenProblem {
 		level.Error(s.logger).Log("msg", "cannot accept connections from the router", "error", problem)
@@ -228,7 +239,8 @@ func (s *status) pathError() *sessionError {
 	return s.pathDown
 }
 
-// routerHasStopped reports whether the last established session ended because the router stopped BGP for this node.
+// routerHasStopped reports whether the last established session ended because the router stopped
+// BGP for this node.
 func (s *status) routerHasStopped() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -241,7 +253,8 @@ func (s *status) wasEstablished() bool {
 	return s.everEstablished
 }
 
-// messageCounters holds one counter for each BGP message type. IANA has assigned types 1 to 5. Higher types share the counter of type 5.
+// messageCounters holds one counter for each BGP message type. IANA has assigned types 1 to 5.
+// Higher types share the counter of type 5.
 type messageCounters [6]atomic.Uint64
 
 func (c *messageCounters) add(kind uint8, n int) { c[min(int(kind), len(c)-1)].Add(uint64(n)) }

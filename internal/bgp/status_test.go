@@ -14,7 +14,8 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// Operators still see why the router ended the session, even after the router has refused further connections.
+// Operators still see why the router ended the session, even after the router has refused further
+// connections.
 func TestVagueErrorsDoNotReplaceTheRoutersReason(t *testing.T) {
 	c := connection{session: &session{status: newStatus(log.NewNopLogger(), wake.New(), lb.Session{})}}
 	const maxPrefixes, rejected = 1, 5

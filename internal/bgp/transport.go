@@ -35,7 +35,8 @@ const (
 	maxMessageLength = 4096
 	// minSendHoldTime is the default that RFC 9687 recommends.
 	minSendHoldTime = 8 * time.Minute
-	// closeTimeout limits the total time for sending the last message and waiting for the router to read it.
+	// closeTimeout limits the total time for sending the last message and waiting for the router to
+	// read it.
 	closeTimeout = 500 * time.Millisecond
 )
 
@@ -43,7 +44,8 @@ func newTransport(conn net.Conn, status *status) *transport {
 	return &transport{conn: conn, status: status, from: bufio.NewReaderSize(conn, 16<<10), sendHoldTime: minSendHoldTime}
 }
 
-// interruptAfter makes reads and writes fail when ctx ends. The returned channel is closed after this interruption.
+// interruptAfter makes reads and writes fail when ctx ends. The returned channel is closed after
+// this interruption.
 func (t *transport) interruptAfter(ctx context.Context) <-chan struct{} {
 	interrupted := make(chan struct{})
 	context.AfterFunc(ctx, func() {
@@ -53,21 +55,24 @@ func (t *transport) interruptAfter(ctx context.Context) <-chan struct{} {
 	return interrupted
 }
 
-// enableTCPKeepalive lets the kernel detect a dead router within a minute. Sessions with a hold time of 0 need this.
+// enableTCPKeepalive lets the kernel detect a dead router within a minute. Sessions with a hold
+// time of 0 need this.
 func (t *transport) enableTCPKeepalive() error {
 	tcp, ok := t.conn.(*net.TCPConn)
 	if !ok {
 		return nil // a pipe in a test
 	}
 	const idle, interval, count = 30 * time.Second, 10 * time.Second, 3
-	// The kernel sends no keepalives while it waits for the acknowledgment of data. TCP_USER_TIMEOUT covers that case.
+	// The kernel sends no keepalives while it waits for the acknowledgment of data.
+	// TCP_USER_TIMEOUT covers that case.
 	err := withFD(tcp, func(fd int) error {
 		return unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int((idle + count*interval).Milliseconds()))
 	})
 	return errors.Join(err, tcp.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: idle, Interval: interval, Count: count}))
 }
 
-// hasUnacknowledged reports whether some sent data still waits for a TCP acknowledgment from the router.
+// hasUnacknowledged reports whether some sent data still waits for a TCP acknowledgment from the
+// router.
 func (t *transport) hasUnacknowledged() bool {
 	tcp, ok := t.conn.(*net.TCPConn)
 	if !ok {
@@ -115,8 +120,8 @@ func (t *transport) receive(ctx context.Context, timeout time.Duration) (message
 
 // next reads one message. The error is a *sessionError if the bytes are not a BGP message.
 //
-// The content of an UPDATE is discarded, because a speaker accepts no routes. If a router sends its full table, the only cost is the time to
-// read the bytes.
+// The content of an UPDATE is discarded, because a speaker accepts no routes. If a router sends its
+// full table, the only cost is the time to read the bytes.
 func (t *transport) next() (message, error) {
 	header := t.buffer[:headerLength]
 	if _, err := io.ReadFull(t.from, header); err != nil {
@@ -155,7 +160,8 @@ func checkHeader(header []byte, length int) error {
 	return nil
 }
 
-// messageTypes holds the name and the valid lengths of each type of message. The lengths include the header.
+// messageTypes holds the name and the valid lengths of each type of message. The lengths include
+// the header.
 var messageTypes = map[uint8]struct {
 	name     string
 	min, max int
@@ -190,8 +196,9 @@ func (t *transport) send(ctx context.Context, kind uint8, messages []byte, count
 	return connectionError("write to the router", err)
 }
 
-// sendAndClose sends a last message, and waits until the router closes the connection. If the speaker closed first and still had unread
-// data, the kernel would send a reset, and the router could lose the message.
+// sendAndClose sends a last message, and waits until the router closes the connection. If the
+// speaker closed first and still had unread data, the kernel would send a reset, and the router
+// could lose the message.
 func (t *transport) sendAndClose(n *notification) {
 	b, err := bgp.NewBGPNotificationMessage(n.code, n.subcode, n.data).Serialize()
 	if err != nil || t.truncated {

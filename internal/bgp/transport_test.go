@@ -17,7 +17,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// The speaker cannot send a NOTIFICATION after a partly sent message. If no byte of the message was sent, a NOTIFICATION is still possible.
+// The speaker cannot send a NOTIFICATION after a partly sent message. If no byte of the message was
+// sent, a NOTIFICATION is still possible.
 func TestTruncatedMessage(t *testing.T) {
 	speakerEnd, routerEnd := net.Pipe()
 	defer routerEnd.Close()
@@ -33,7 +34,8 @@ func TestTruncatedMessage(t *testing.T) {
 	}
 }
 
-// The source address is also the next hop of the routes, so it must be stable. Temporary addresses disappear after some hours (RFC 8981).
+// The source address is also the next hop of the routes, so it must be stable. Temporary addresses
+// disappear after some hours (RFC 8981).
 func TestIPv6ConnectionsDoNotUseTemporaryAddresses(t *testing.T) {
 	fd, err := unix.Socket(unix.AF_INET6, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
@@ -106,7 +108,8 @@ type bytesConn struct {
 
 func (c bytesConn) Read(b []byte) (int, error) { return c.Reader.Read(b) }
 
-// FuzzMessages checks that the transport either refuses a message, or returns it with a valid length and an unchanged body.
+// FuzzMessages checks that the transport either refuses a message, or returns it with a valid
+// length and an unchanged body.
 func FuzzMessages(f *testing.F) {
 	f.Add(slices.Concat(encodeOpen(routerOpen), keepalive, rawMessage(bgp.BGP_MSG_UPDATE, 100), rawMessage(bgp.BGP_MSG_NOTIFICATION, 2, 6, 2)))
 	f.Add(rawMessage(bgp.BGP_MSG_ROUTE_REFRESH, 4, 0, 1, 0, 1))

@@ -20,8 +20,8 @@ type encoder struct {
 	nextHops   nextHops
 }
 
-// defaultLocalPref is the LOCAL_PREF if no value is configured. All UPDATEs to internal peers must have a LOCAL_PREF (RFC 4271, section
-// 5.1.5), and FRR treats routes without it as withdrawn.
+// defaultLocalPref is the LOCAL_PREF if no value is configured. All UPDATEs to internal peers must
+// have a LOCAL_PREF (RFC 4271, section 5.1.5), and FRR treats routes without it as withdrawn.
 const defaultLocalPref = 100
 
 var bothFamilies = []bgp.Family{bgp.RF_IPv4_UC, bgp.RF_IPv6_UC}
@@ -39,15 +39,15 @@ func (e *encoder) supports(r lb.Route) bool {
 	return e.negotiated.has(f) && e.nextHops.of(f).IsValid() && fitsMessage(r.Attributes)
 }
 
-// fitsMessage reports whether the attributes fit into a message. The attributes can be too long, because a route has the communities of all
-// its BGPAdvertisements.
+// fitsMessage reports whether the attributes fit into a message. The attributes can be too long,
+// because a route has the communities of all its BGPAdvertisements.
 func fitsMessage(a lb.Attributes) bool {
 	const reserved = 256 // for the header, one prefix and the attributes of fixed length
 	return 6*a.Prepend+4*len(a.Communities)+12*len(a.LargeCommunities) <= maxMessageLength-reserved
 }
 
-// updates returns the UPDATEs for withdrawn prefixes, and for new or changed routes. Routes with equal attributes share a
-// message.
+// updates returns the UPDATEs for withdrawn prefixes, and for new or changed routes. Routes with
+// equal attributes share a message.
 func (e *encoder) updates(withdrawn []netip.Prefix, changed []lb.Route) updates {
 	return func(yield func([]byte, error) bool) {
 		for _, f := range bothFamilies {
@@ -69,8 +69,8 @@ func (e *encoder) updates(withdrawn []netip.Prefix, changed []lb.Route) updates 
 	}
 }
 
-// chunks splits prefixes so that each chunk fits into one message together with the path attributes. The parameter "attributes" is the length
-// of the path attributes in bytes.
+// chunks splits prefixes so that each chunk fits into one message together with the path
+// attributes. The parameter "attributes" is the length of the path attributes in bytes.
 func chunks(prefixes []netip.Prefix, f bgp.Family, attributes int) iter.Seq[[]netip.Prefix] {
 	const overhead = 64 // the header, the length fields, and MP_REACH_NLRI with the longest next hop
 	perPrefix := 5
@@ -148,16 +148,17 @@ func (e *encoder) attributes(a lb.Attributes) []bgp.PathAttributeInterface {
 	return out
 }
 
-// linkBandwidth returns the community from which routers derive weights (RFC 10005). The community is transitive, because routers ignore
-// non-transitive communities from external peers.
+// linkBandwidth returns the community from which routers derive weights (RFC 10005). The community
+// is transitive, because routers ignore non-transitive communities from external peers.
 func (e *encoder) linkBandwidth(weight int) bgp.ExtendedCommunityInterface {
 	const unit = 125_000 // 1 Mbit/s in bytes per second. FRR uses the same unit for one path
 	bandwidth := math.Float32bits(float32(weight) * unit)
 	return bgp.NewTwoOctetAsSpecificExtended(bgp.EC_SUBTYPE_LINK_BANDWIDTH, twoOctetASN(e.asn), bandwidth, true)
 }
 
-// localPref returns the LOCAL_PREF for internal peers. It is 0 for routes with the community GRACEFUL_SHUTDOWN. Routers lower the
-// preference of these routes only if they come from external peers, so the speaker must set the 0 itself (RFC 8326, section 4).
+// localPref returns the LOCAL_PREF for internal peers. It is 0 for routes with the community
+// GRACEFUL_SHUTDOWN. Routers lower the preference of these routes only if they come from external
+// peers, so the speaker must set the 0 itself (RFC 8326, section 4).
 func localPref(a lb.Attributes) uint32 {
 	if slices.Contains(a.SentCommunities(), lb.GracefulShutdown) {
 		return 0
@@ -165,8 +166,9 @@ func localPref(a lb.Attributes) uint32 {
 	return cmp.Or(a.LocalPref, defaultLocalPref)
 }
 
-// asPath returns AS_PATH. It adds AS4_PATH if needed for a router without 4-octet AS numbers (RFC 6793, section 4.2.2). The path is empty
-// for internal peers, because a router would treat its own AS number in the path as a loop.
+// asPath returns AS_PATH. It adds AS4_PATH if needed for a router without 4-octet AS numbers (RFC
+// 6793, section 4.2.2). The path is empty for internal peers, because a router would treat its own
+// AS number in the path as a loop.
 func (e *encoder) asPath(prepend int) []bgp.PathAttributeInterface {
 	if e.negotiated.internal {
 		return []bgp.PathAttributeInterface{bgp.NewPathAttributeAsPath(nil)}
@@ -198,8 +200,8 @@ func twoOctetASN(asn uint32) uint16 {
 	return uint16(asn)
 }
 
-// announcement returns one UPDATE. IPv4 prefixes with an IPv4 next hop use the fields of RFC 4271. All other prefixes use MP_REACH_NLRI
-// (RFC 4760, RFC 8950).
+// announcement returns one UPDATE. IPv4 prefixes with an IPv4 next hop use the fields of RFC 4271.
+// All other prefixes use MP_REACH_NLRI (RFC 4760, RFC 8950).
 func (e *encoder) announcement(f bgp.Family, attributes []bgp.PathAttributeInterface, prefixes []netip.Prefix) ([]byte, error) {
 	routes, err := nlri(prefixes)
 	if err != nil {

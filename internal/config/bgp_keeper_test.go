@@ -135,8 +135,9 @@ func TestDeletedObjectsAreNotUsed(t *testing.T) {
 	}
 }
 
-// If a new pool conflicts with an advertisement, the advertisement still applies to its other pools. The reported problems describe the
-// current spec of the advertisement, not its last valid version.
+// If a new pool conflicts with an advertisement, the advertisement still applies to its other
+// pools. The reported problems describe the current spec of the advertisement, not its last valid
+// version.
 func TestNewPoolThatConflictsWithAnAdvertisement(t *testing.T) {
 	tooWide := func(length, prefix int, addresses string) lb.Problem {
 		return problem("BGPAdvertisement wan", "spec.aggregationLength", fmt.Sprintf("invalid aggregation length %d: prefix %d in this pool is more specific than the aggregation length for addresses %s", length, prefix, addresses))

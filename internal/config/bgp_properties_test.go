@@ -16,7 +16,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// addRandomBGP adds random BGP objects, some of them invalid. It uses only a few names and addresses, so that the objects often conflict.
+// addRandomBGP adds random BGP objects, some of them invalid. It uses only a few names and
+// addresses, so that the objects often conflict.
 func addRandomBGP(r *rand.Rand, o *config.Objects) {
 	for i := range r.IntN(4) {
 		o.Peers = append(o.Peers, randomPeer(r, fmt.Sprintf("peer-%d", i)))
@@ -81,7 +82,8 @@ func hasBGP(c lb.Config, name string) bool {
 	return slices.ContainsFunc(c.BGPAdvertisements, func(a lb.BGPAdvertisement) bool { return a.Name == name })
 }
 
-// checkBGPUsed checks that every peer and advertisement is used or has a problem. It ignores problems that leave an object partly in use.
+// checkBGPUsed checks that every peer and advertisement is used or has a problem. It ignores
+// problems that leave an object partly in use.
 func checkBGPUsed(t *testing.T, o config.Objects) {
 	t.Helper()
 	o.Node = ""
@@ -136,7 +138,8 @@ func TestParseTwiceChangesNothing(t *testing.T) {
 		if diff := cmp.Diff(parts(first), parts(again), byValue); diff != "" {
 			t.Errorf("configuration (-first +second time):\n%s", diff)
 		}
-		// The second Parse may find more problems in an invalid object, because the object conflicts with the versions that are now in use.
+		// The second Parse may find more problems in an invalid object, because the object
+		// conflicts with the versions that are now in use.
 		if diff := cmp.Diff(withProblems(problems), withProblems(same)); diff != "" {
 			t.Errorf("objects with problems (-first +second time):\n%s", diff)
 		}
@@ -151,7 +154,8 @@ func withProblems(problems []lb.Problem) []lb.ObjectRef {
 	return slices.Compact(out)
 }
 
-// No configuration mistake removes a session or its routes, as long as the BGPPeer, the BGPAdvertisement and the pool exist.
+// No configuration mistake removes a session or its routes, as long as the BGPPeer, the
+// BGPAdvertisement and the pool exist.
 func TestSessionSurvivesMistakes(t *testing.T) {
 	good := bgpObjects()
 	for seed := range uint64(rounds) {

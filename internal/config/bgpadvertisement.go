@@ -12,8 +12,8 @@ import (
 const bgpAdvertisementKind = "BGPAdvertisement"
 
 const (
-	// maxCommunities is the same limit as in MetalLB. Several advertisements can add communities to one route, and all these communities have to
-	// fit into an UPDATE.
+	// maxCommunities is the same limit as in MetalLB. Several advertisements can add communities to
+	// one route, and all these communities have to fit into an UPDATE.
 	maxCommunities = 63
 	// maxPrepend limits the length of the AS path, because some routers reject long paths.
 	maxPrepend = 10
@@ -82,7 +82,8 @@ func parseBGPAdvertisement(r *objectReport, raw v1beta1.BGPAdvertisement, refs r
 	return ad
 }
 
-// aggregationLength checks and returns a prefix length. If the field is not set, it returns the longest allowed length.
+// aggregationLength checks and returns a prefix length. If the field is not set, it returns the
+// longest allowed length.
 func (r *objectReport) aggregationLength(field string, length *int32, shortest, longest int, family string) int {
 	if length == nil {
 		return longest

@@ -10,7 +10,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Surroundings holds the addresses of the cluster that neither Nodes nor configuration objects show. The lists are sorted.
+// Surroundings holds the addresses of the cluster that neither Nodes nor configuration objects
+// show. The lists are sorted.
 type Surroundings struct {
 	APIServers     []netip.Addr
 	APIServerPorts []uint16
@@ -18,19 +19,23 @@ type Surroundings struct {
 	APIAddresses []netip.Addr
 	// APIAddressesUnknown means that there may be more of them. Only the controller sets it.
 	APIAddressesUnknown bool
-	// APIMemberPorts are the ports that the members for these addresses need, and APIMemberNodes the nodes of the members.
+	// APIMemberPorts are the ports that the members for these addresses need, and APIMemberNodes
+	// the nodes of the members.
 	APIMemberPorts []lb.Port
 	APIMemberNodes []lb.NodeName
-	// Gateways and Networks are the default gateways and the networks of the nodes, as the speakers report them.
+	// Gateways and Networks are the default gateways and the networks of the nodes, as the speakers
+	// report them.
 	Gateways []netip.Addr
 	Networks []netip.Prefix
-	// NodeNetworks holds the networks of each node whose speaker has reported them, without host bits. Networks that are lost for now count, too.
+	// NodeNetworks holds the networks of each node whose speaker has reported them, without host
+	// bits. Networks that are lost for now count, too.
 	NodeNetworks map[lb.NodeName][]lb.Network
 	// ServiceRanges hold the cluster IPs.
 	ServiceRanges []netip.Prefix
 	// PodAddresses are the addresses of some pods.
 	PodAddresses []netip.Addr
-	// Hosts holds the reports of the speakers about their nodes. Voters are the ready nodes with a speaker, whose networks a pool can follow.
+	// Hosts holds the reports of the speakers about their nodes. Voters are the ready nodes with a
+	// speaker, whose networks a pool can follow.
 	Hosts  map[lb.NodeName]lb.Host
 	Voters []lb.NodeName
 }
@@ -127,7 +132,8 @@ func (o Objects) OverlapWarnings(pool lb.Pool) (out []string) {
 	return out
 }
 
-// OmittedWarning names the addresses that a pool does not get from the nodes or their networks, because other pools have them.
+// OmittedWarning names the addresses that a pool does not get from the nodes or their networks,
+// because other pools have them.
 func OmittedWarning(pool lb.Pool) string {
 	return fmt.Sprintf("IPAddressPool %s leaves out addresses: %s", pool.Name, lb.JoinNames(pool.Omitted))
 }

@@ -11,7 +11,8 @@ import (
 
 const communityKind = "Community"
 
-// community is a BGP community. It is a large community if the field "large" is set, and a standard community otherwise.
+// community is a BGP community. It is a large community if the field "large" is set, and a standard
+// community otherwise.
 type community struct {
 	standard lb.Community
 	large    *lb.LargeCommunity

@@ -125,7 +125,8 @@ func TestDuplicateAlias(t *testing.T) {
 	}
 }
 
-// FuzzCommunity checks that advertisements and aliases validate a community in the same way. It also checks the parsed values.
+// FuzzCommunity checks that advertisements and aliases validate a community in the same way. It
+// also checks the parsed values.
 func FuzzCommunity(f *testing.F) {
 	for _, seed := range []string{"64512:100", "65536:1", "large:1:2:3", "large:1:2:4294967296", "1:2:3:4", "NO_EXPORT", "a:b", "", "::", "large:::", "+1:1", "1_0:1"} {
 		f.Add(seed)

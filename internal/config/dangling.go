@@ -11,7 +11,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Dangling is a field whose names or selectors refer to nothing. That is no reason to deny the object, because the other one may come later.
+// Dangling is a field whose names or selectors refer to nothing. That is no reason to deny the
+// object, because the other one may come later.
 type Dangling struct {
 	Object lb.ObjectRef
 	// Kind is the kind of the missing objects.
@@ -27,7 +28,8 @@ type Dangling struct {
 // String returns the message and the remedy.
 func (d Dangling) String() string { return d.Message + ". " + d.Remedy }
 
-// Dangling returns the fields that refer to nothing. It leaves out Secrets, which only the speakers can read.
+// Dangling returns the fields that refer to nothing. It leaves out Secrets, which only the speakers
+// can read.
 func (o Objects) Dangling() []Dangling {
 	s := danglingSearch{existing: o.existingNames()}
 	selections, refs := o.poolSelections(), references{Pools: poolLabels(o.Pools)}

@@ -1,36 +1,49 @@
-// Package config compiles the objects that users write into an [lb.Config], and reports what is wrong with them.
+// Package config compiles the objects that users write into an [lb.Config], and reports what is
+// wrong with them.
 //
-// An invalid object is not used, and affects only the objects that refer to it. If two objects conflict, the older one is used
-// and the newer one is invalid. A valid advertisement that conflicts with one pool still applies to its other pools. Adding a pool therefore
-// never withdraws routes or resets a session. Likewise, a BGPPeer or BGPAdvertisement that conflicts with
-// another on some nodes still applies to its other nodes.
+// An invalid object is not used, and affects only the objects that refer to it. If two objects
+// conflict, the older one is used and the newer one is invalid. A valid advertisement that
+// conflicts with one pool still applies to its other pools. Adding a pool therefore never withdraws
+// routes or resets a session. Likewise, a BGPPeer or BGPAdvertisement that conflicts with another
+// on some nodes still applies to its other nodes.
 //
-// A [Keeper] also keeps the last valid version of an object in use until the object is corrected or deleted. If two
-// objects conflict, the Keeper prefers the object that is already in use.
+// A [Keeper] also keeps the last valid version of an object in use until the object is corrected or
+// deleted. If two objects conflict, the Keeper prefers the object that is already in use.
 //
-// The package is pure: it has no clock, logger or client. The controller, its webhook, the speakers and the plugin all call it, so they agree
-// on what is valid. The controller stores what the others cannot compute in the status of the objects, and all processes read it from there.
+// The package is pure: it has no clock, logger or client. The controller, its webhook, the speakers
+// and the plugin all call it, so they agree on what is valid. The controller stores what the others
+// cannot compute in the status of the objects, and all processes read it from there.
 //
 // # Where to look
 //
-//   - What goes in, and in which order is it compiled? [Objects] and [Parse] in parse.go. report.go collects the problems.
-//   - What is valid? Each kind has a file: pool.go, l2advertisement.go, bgpadvertisement.go, peer.go, bfdprofile.go and community.go.
-//     pernode.go has the fields of a BGPPeer that each node fills in, and duplicatepeers.go finds peers with the same router.
-//     range.go parses address ranges, and poolprefixes.go checks a BGPAdvertisement against a pool.
-//   - How does an object find the objects and Secrets that it names? references.go. password.go has the notices about passwords.
-//   - Which names refer to nothing? dangling.go. unused.go lists the invalid objects that a Service may be waiting for.
-//   - Which version is used while an object is invalid? keeper.go decides, and lastvalid.go reads and writes status.lastValid.
-//   - Which addresses does the cluster need for itself? clusteraddresses.go and podranges.go. Parse marks them in each pool.
-//   - Why may a valid pool not work? [Objects.CheckPools] in poolcheck.go. poolreach.go compares a pool with the networks of the nodes.
-//   - What does a pool with nodeAddresses contain? nodepool.go builds it from the reports of the speakers.
+//   - What goes in, and in which order is it compiled? [Objects] and [Parse] in parse.go. report.go
+//     collects the problems.
+//   - What is valid? Each kind has a file: pool.go, l2advertisement.go, bgpadvertisement.go,
+//     peer.go, bfdprofile.go and community.go. pernode.go has the fields of a BGPPeer that each
+//     node fills in, and duplicatepeers.go finds peers with the same router. range.go parses
+//     address ranges, and poolprefixes.go checks a BGPAdvertisement against a pool.
+//   - How does an object find the objects and Secrets that it names? references.go. password.go has
+//     the notices about passwords.
+//   - Which names refer to nothing? dangling.go. unused.go lists the invalid objects that a Service
+//     may be waiting for.
+//   - Which version is used while an object is invalid? keeper.go decides, and lastvalid.go reads
+//     and writes status.lastValid.
+//   - Which addresses does the cluster need for itself? clusteraddresses.go and podranges.go. Parse
+//     marks them in each pool.
+//   - Why may a valid pool not work? [Objects.CheckPools] in poolcheck.go. poolreach.go compares a
+//     pool with the networks of the nodes.
+//   - What does a pool with nodeAddresses contain? nodepool.go builds it from the reports of the
+//     speakers.
 //   - Which addresses does the service proxy rule out? See ipvs.go.
-//   - Which network does a pool with followNetwork use? follow.go chooses the network, and followlinks.go its link on each node. The leader
-//     writes the choice into the status of the pool (found.go). All processes read it from there, and get ordinary ranges.
-//   - What else is in the status of a pool? The addresses of deleted Services (reservations.go) and those in quarantine (quarantine.go).
+//   - Which network does a pool with followNetwork use? follow.go chooses the network, and
+//     followlinks.go its link on each node. The leader writes the choice into the status of the
+//     pool (found.go). All processes read it from there, and get ordinary ranges.
+//   - What else is in the status of a pool? The addresses of deleted Services (reservations.go) and
+//     those in quarantine (quarantine.go).
 //   - Which nodes take part? roster.go builds an [lb.Roster] from the reports of the speakers.
 //
 // # Adding a field to IPAddressPool
 //
-// Change the type in api/v1beta1, and run "make generate manifests chart reference". Add the field to [lb.Pool], parse it in pool.go, and use it in
-// package ipam.
+// Change the type in api/v1beta1, and run "make generate manifests chart reference". Add the field
+// to [lb.Pool], parse it in pool.go, and use it in package ipam.
 package config

@@ -15,8 +15,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// The status of a pool says which network each item of followNetwork follows, so all processes use the same one, also after a restart. The
-// leading controller changes it: see [Objects.nextNetwork]. Only an item that has no network yet gets one directly from the reports of the speakers.
+// The status of a pool says which network each item of followNetwork follows, so all processes use
+// the same one, also after a restart. The leading controller changes it: see [Objects.nextNetwork].
+// Only an item that has no network yet gets one directly from the reports of the speakers.
 
 // parseFollowed compiles spec.followNetwork. The argument "pools" holds the pools that take precedence.
 func (o Objects) parseFollowed(r *objectReport, raw v1beta1.IPAddressPool, pools []lb.Pool) (out []lb.Followed) {
@@ -71,7 +72,8 @@ func (r *objectReport) hosts(field string, raw []string) (out []lb.Range) {
 
 var bareNumbers = regexp.MustCompile(`^\s*(\d{1,4})\s*(?:-\s*(\d{1,4})\s*)?$`)
 
-// hostPartHint shows how to write host parts that are given as bare numbers. It returns "" for other texts.
+// hostPartHint shows how to write host parts that are given as bare numbers. It returns "" for
+// other texts.
 func hostPartHint(text string) string {
 	numbers := bareNumbers.FindStringSubmatch(text)
 	if numbers == nil {
@@ -113,8 +115,9 @@ func collide(a, b lb.Followed) bool {
 	return slices.ContainsFunc(a.Hosts, func(r lb.Range) bool { return slices.ContainsFunc(b.Hosts, r.Overlaps) })
 }
 
-// withStored adds the networks from the status of the pool to the item with an index. After an edit, the item keeps its network if that still fits.
-// Otherwise, that network counts as an earlier one.
+// withStored adds the networks from the status of the pool to the item with an index. After an
+// edit, the item keeps its network if that still fits. Otherwise, that network counts as an earlier
+// one.
 func withStored(f lb.Followed, stored []v1beta1.FollowedNetwork, index int) lb.Followed {
 	for _, s := range stored {
 		network, err := netip.ParsePrefix(s.Network)
@@ -134,7 +137,8 @@ func withStored(f lb.Followed, stored []v1beta1.FollowedNetwork, index int) lb.F
 	return f
 }
 
-// maxEarlier limits the earlier networks of an item. One is enough, unless the controller stops again and again before it has moved all Services.
+// maxEarlier limits the earlier networks of an item. One is enough, unless the controller stops
+// again and again before it has moved all Services.
 const maxEarlier = 3
 
 func networks(texts []string) (out []netip.Prefix) {
@@ -146,9 +150,10 @@ func networks(texts []string) (out []netip.Prefix) {
 	return out
 }
 
-// nextNetwork returns the network that an item should follow now, and explains the choice. The item leaves its network only if that is no
-// longer preferred on most nodes, and another one on the same link is. It never goes from a public network to a private one: the latter outlasts
-// an outage of the provider, so the item would never go back.
+// nextNetwork returns the network that an item should follow now, and explains the choice. The item
+// leaves its network only if that is no longer preferred on most nodes, and another one on the same
+// link is. It never goes from a public network to a private one: the latter outlasts an outage of
+// the provider, so the item would never go back.
 func (o Objects) nextNetwork(f lb.Followed) (_ netip.Prefix, explanation string) {
 	nodes, main := len(o.Voters), o.mainLinks()
 	votes := o.votes(f, func(lb.NodeName, string) bool { return true })
@@ -203,7 +208,8 @@ func (o Objects) votersWithoutReport() (count int) {
 	return count
 }
 
-// votes counts the nodes that prefer each network that an item could follow, on the links that count. The networks of pods do not count.
+// votes counts the nodes that prefer each network that an item could follow, on the links that
+// count. The networks of pods do not count.
 func (o Objects) votes(f lb.Followed, counts func(node lb.NodeName, link string) bool) map[netip.Prefix]int {
 	votes := map[netip.Prefix]int{}
 	for _, node := range o.Voters {
@@ -241,8 +247,9 @@ func describe(f lb.Followed) string {
 	return "within " + f.Within.String()
 }
 
-// addFollowedRanges adds the ranges in the followed networks to a pool and to the used ranges. It leaves out the addresses that are used already.
-// They do not make the pool invalid, because they may come with a new network.
+// addFollowedRanges adds the ranges in the followed networks to a pool and to the used ranges. It
+// leaves out the addresses that are used already. They do not make the pool invalid, because they
+// may come with a new network.
 func addFollowedRanges(pool *lb.Pool, used usedRanges) {
 	for _, f := range pool.Followed {
 		for _, whole := range f.Ranges() {

@@ -10,7 +10,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// A network on another link is no successor, so the status of a pool says on which link each node has had the followed network.
+// A network on another link is no successor, so the status of a pool says on which link each node
+// has had the followed network.
 
 // maxOtherLinks limits the nodes for which the status names a link of their own.
 const maxOtherLinks = 256
@@ -33,7 +34,8 @@ func storeLinks(s *v1beta1.FollowedNetwork, links lb.NodeLinks) {
 	}
 }
 
-// linksWith returns the links on which the nodes have a network. A node that lacks the network keeps its former link.
+// linksWith returns the links on which the nodes have a network. A node that lacks the network
+// keeps its former link.
 func (o Objects) linksWith(network netip.Prefix, former lb.NodeLinks) lb.NodeLinks {
 	nodes := slices.Clone(o.Voters)
 	for _, n := range o.Nodes {

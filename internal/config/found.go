@@ -92,7 +92,8 @@ func SetFound(status *v1beta1.IPAddressPoolStatus, pool lb.Pool, found Found) {
 	}
 }
 
-// followsOtherNetworks reports whether two versions of an object are pools that follow different networks.
+// followsOtherNetworks reports whether two versions of an object are pools that follow different
+// networks.
 func followsOtherNetworks(before, after metav1.Object) bool {
 	a, isPool := before.(*v1beta1.IPAddressPool)
 	b, _ := after.(*v1beta1.IPAddressPool)

@@ -12,13 +12,14 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Keeper compiles the objects after each change. While an object is invalid, its last valid version stays in use. If that version refers to deleted
-// objects, the Keeper uses their last known content.
+// Keeper compiles the objects after each change. While an object is invalid, its last valid version
+// stays in use. If that version refers to deleted objects, the Keeper uses their last known content.
 //
-// The controller stores the last valid version in the object itself: see [Keeper.LastValid]. Every process uses the stored version, so a
-// restarted process makes the same decisions as the others. The Keeper falls back to the version in its memory in two cases: no version is
-// stored yet for the object's current generation, or the installed CRDs lack the field status.lastValid.
-// Passwords are never stored: a restarted process takes them from the current BGPPeer and Secret.
+// The controller stores the last valid version in the object itself: see [Keeper.LastValid]. Every
+// process uses the stored version, so a restarted process makes the same decisions as the others.
+// The Keeper falls back to the version in its memory in two cases: no version is stored yet for the
+// object's current generation, or the installed CRDs lack the field status.lastValid. Passwords are
+// never stored: a restarted process takes them from the current BGPPeer and Secret.
 //
 // A Keeper is not safe for concurrent use.
 type Keeper struct {
@@ -32,19 +33,20 @@ const maxDeletedPools = 1000
 
 // history holds what a Keeper knows about earlier versions of the objects.
 type history struct {
-	// inUse marks the objects whose spec was already in use. In a conflict, a marked object wins even if the other object is older.
+	// inUse marks the objects whose spec was already in use. In a conflict, a marked object wins
+	// even if the other object is older.
 	inUse map[lb.ObjectRef]bool
 	// replaced marks the objects whose current spec was replaced by their last valid spec.
 	replaced map[lb.ObjectRef]bool
 	// references holds the references of each last valid version that is in use.
 	references map[lb.ObjectRef]references
-	// deletedPools holds the labels of deleted pools by name. Advertisements still select these pools, so each of their addresses stays announced
-	// until a new pool contains that address.
+	// deletedPools holds the labels of deleted pools by name. Advertisements still select these
+	// pools, so each of their addresses stays announced until a new pool contains that address.
 	deletedPools map[string]map[string]string
 }
 
-// Parse is like the package-level function Parse, but keeps last valid versions in use. It returns the problems of the current objects,
-// including conflicts with a last valid version.
+// Parse is like the package-level function Parse, but keeps last valid versions in use. It returns
+// the problems of the current objects, including conflicts with a last valid version.
 func (k *Keeper) Parse(o Objects) (lb.Config, []lb.Problem) {
 	k.load(o)
 	k.rememberPools(o.Pools)
@@ -57,7 +59,8 @@ func (k *Keeper) Parse(o Objects) (lb.Config, []lb.Problem) {
 			k.update(o, problems, refs)
 			return c, problems
 		}
-		// An object that conflicts with a last valid version is itself replaced by its last valid version.
+		// An object that conflicts with a last valid version is itself replaced by its last valid
+		// version.
 		problems = more
 	}
 }
@@ -91,7 +94,8 @@ func (k *Keeper) rememberPools(pools []v1beta1.IPAddressPool) {
 	maps.Copy(k.poolLabels, poolLabels(pools))
 }
 
-// deletedPools returns the labels of the deleted pools that Services still record as the source of their addresses.
+// deletedPools returns the labels of the deleted pools that Services still record as the source of
+// their addresses.
 func (k *Keeper) deletedPools(o Objects) map[string]map[string]string {
 	existing, deleted := poolLabels(o.Pools), map[string]map[string]string{}
 	for _, name := range o.RecordedPools {
@@ -102,8 +106,9 @@ func (k *Keeper) deletedPools(o Objects) map[string]map[string]string {
 	return deleted
 }
 
-// causes returns the problems that are not known yet, except those that may be a consequence of other problems. For example, the problem
-// of a peer may disappear when the last valid version of its BFDProfile is used.
+// causes returns the problems that are not known yet, except those that may be a consequence of
+// other problems. For example, the problem of a peer may disappear when the last valid version of
+// its BFDProfile is used.
 func causes(found, known []lb.Problem, h history) []lb.Problem {
 	before := sets.New(known...)
 	fresh := slices.DeleteFunc(slices.Clone(found), func(p lb.Problem) bool { return h.replaced[p.Object] || before.Has(p) })
@@ -131,7 +136,8 @@ func union(problems, more []lb.Problem) []lb.Problem {
 	return slices.Compact(all)
 }
 
-// replaceInvalid returns a copy of the objects. In the copy, each object with a problem has its last valid spec, if such a spec exists.
+// replaceInvalid returns a copy of the objects. In the copy, each object with a problem has its
+// last valid spec, if such a spec exists.
 func (k *Keeper) replaceInvalid(o Objects, problems []lb.Problem) Objects {
 	o = o.clone()
 	o.history = history{
@@ -171,7 +177,8 @@ func (k *Keeper) update(o Objects, problems []lb.Problem, refs references) {
 	k.lastValid = next
 }
 
-// objectsOf returns the objects that have problems. A set keeps lookups fast, because one object can have very many problems.
+// objectsOf returns the objects that have problems. A set keeps lookups fast, because one object
+// can have very many problems.
 func objectsOf(problems []lb.Problem) map[lb.ObjectRef]bool {
 	out := map[lb.ObjectRef]bool{}
 	for _, p := range problems {

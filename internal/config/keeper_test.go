@@ -133,8 +133,9 @@ func TestInvalidAdvertisementDoesNotMakePoolsIncomplete(t *testing.T) {
 	}
 }
 
-// Services may still have addresses of a deleted pool. These addresses stay announced. All nodes must elect the same owner, so the
-// advertisements must select the same pools in a running process and in a restarted process.
+// Services may still have addresses of a deleted pool. These addresses stay announced. All nodes
+// must elect the same owner, so the advertisements must select the same pools in a running process
+// and in a restarted process.
 func TestAdvertisementsStillSelectDeletedPools(t *testing.T) {
 	blue, green := pool("blue", "192.0.2.0/24"), pool("green", "198.51.100.0/24")
 	blue.Labels = labels("zone=lan")

@@ -44,7 +44,8 @@ func parseL2Advertisement(r *objectReport, raw v1beta1.L2Advertisement, nodes []
 	return ad
 }
 
-// selectPools returns the pools that an advertisement selects. Unknown names are allowed: the pool may be created later.
+// selectPools returns the pools that an advertisement selects. Unknown names are allowed: the pool
+// may be created later.
 func selectPools(r *objectReport, names []string, raw []v1beta1.LabelSelector, refs references) []lb.PoolName {
 	r.checkDuplicates("spec.ipAddressPools", names)
 	selectors := r.selectors("spec.ipAddressPoolSelectors", raw)

@@ -29,9 +29,9 @@ type storedVersion struct {
 	references
 }
 
-// LastValid returns the text to store in status.lastValid of each object. Call it after Parse, with the same objects. The controller stores
-// the text with [SetLastValid], in the same write as the "Valid" condition. If the installed CRDs lack the field, the API server drops the text
-// silently.
+// LastValid returns the text to store in status.lastValid of each object. Call it after Parse, with
+// the same objects. The controller stores the text with [SetLastValid], in the same write as the
+// "Valid" condition. If the installed CRDs lack the field, the API server drops the text silently.
 func (k *Keeper) LastValid(o Objects) map[lb.ObjectRef]string {
 	out := map[lb.ObjectRef]string{}
 	for ref, object := range o.All() {
@@ -40,11 +40,12 @@ func (k *Keeper) LastValid(o Objects) map[lb.ObjectRef]string {
 	return out
 }
 
-// SetLastValid sets status.lastValid. o must be a pointer to an IPAddressPool, L2Advertisement, BGPPeer, BGPAdvertisement, BFDProfile or Community.
+// SetLastValid sets status.lastValid. o must be a pointer to an IPAddressPool, L2Advertisement,
+// BGPPeer, BGPAdvertisement, BFDProfile or Community.
 func SetLastValid(o metav1.Object, text string) { lastValidOf(o).SetString(text) }
 
-// Changed reports whether a change of an object requires a new call of Parse. This is the case if the object was [Edited], or if its
-// status.lastValid or status.followedNetworks differs.
+// Changed reports whether a change of an object requires a new call of Parse. This is the case if
+// the object was [Edited], or if its status.lastValid or status.followedNetworks differs.
 func Changed(before, after metav1.Object) bool {
 	if Edited(before, after) || followsOtherNetworks(before, after) {
 		return true
@@ -53,7 +54,8 @@ func Changed(before, after metav1.Object) bool {
 	return a.IsValid() && b.IsValid() && a.String() != b.String()
 }
 
-// Edited reports whether an object was created (before == nil) or deleted (after == nil), or whether its spec or labels differ.
+// Edited reports whether an object was created (before == nil) or deleted (after == nil), or
+// whether its spec or labels differ.
 func Edited(before, after metav1.Object) bool {
 	if before == nil || after == nil || !maps.Equal(before.GetLabels(), after.GetLabels()) {
 		return true
@@ -78,8 +80,9 @@ func lastValidOf(o metav1.Object) reflect.Value {
 
 func specOf(o metav1.Object) reflect.Value { return reflect.ValueOf(o).Elem().FieldByName("Spec") }
 
-// maxStored is the maximum size of status.lastValid in bytes. etcd refuses objects of more than 1.5 MiB, and an object
-// contains both this field and the spec. A larger version is kept only in the memory of each process.
+// maxStored is the maximum size of status.lastValid in bytes. etcd refuses objects of more than 1.5
+// MiB, and an object contains both this field and the spec. A larger version is kept only in the
+// memory of each process.
 const maxStored = 512 << 10
 
 func (v version) text(generation int64) string {
@@ -103,8 +106,8 @@ func withoutPassword(spec any) any {
 	return spec
 }
 
-// load replaces the versions in memory with the stored versions. If the controller has not seen the current generation of an object yet, the
-// version in memory is newer, and load keeps it.
+// load replaces the versions in memory with the stored versions. If the controller has not seen the
+// current generation of an object yet, the version in memory is newer, and load keeps it.
 func (k *Keeper) load(o Objects) {
 	next := map[lb.ObjectRef]version{}
 	for ref, object := range o.All() {
@@ -129,8 +132,8 @@ func (k *Keeper) load(o Objects) {
 	k.lastValid = next
 }
 
-// lacksSecret reports whether a version of a BGPPeer needs a Secret that this process does not have. The controller does not read Secrets, so it
-// may store such a version as valid.
+// lacksSecret reports whether a version of a BGPPeer needs a Secret that this process does not
+// have. The controller does not read Secrets, so it may store such a version as valid.
 func (o Objects) lacksSecret(spec any, remembered map[string]Secret) bool {
 	peer, ok := spec.(v1beta2.BGPPeerSpec)
 	name := peer.PasswordSecret.Name
@@ -138,7 +141,8 @@ func (o Objects) lacksSecret(spec any, remembered map[string]Secret) bool {
 	return needsSecret && !remembered[name].usable() && !secretsByName(o.Secrets)[name].usable()
 }
 
-// readVersion reads the stored version of an object. The result "valid" is false if the stored text cannot be parsed.
+// readVersion reads the stored version of an object. The result "valid" is false if the stored text
+// cannot be parsed.
 func readVersion(o metav1.Object) (v version, generation int64, valid bool) {
 	var stored storedVersion
 	if err := json.Unmarshal([]byte(lastValidOf(o).String()), &stored); err != nil {
@@ -155,7 +159,8 @@ func readVersion(o metav1.Object) (v version, generation int64, valid bool) {
 	return v, stored.Generation, true
 }
 
-// withPasswords adds the passwords, because a stored version has none. It takes them from memory or, after a restart, from the current spec.
+// withPasswords adds the passwords, because a stored version has none. It takes them from memory
+// or, after a restart, from the current spec.
 func (v version) withPasswords(remembered version, current any) version {
 	v.Secrets = remembered.Secrets
 	peer, ok := v.spec.(v1beta2.BGPPeerSpec)

@@ -47,7 +47,8 @@ func stored[T any, P object[T]](texts map[lb.ObjectRef]string, kind string, item
 	return items
 }
 
-// change returns the objects after a random change: some are created, some deleted, and some get a new spec.
+// change returns the objects after a random change: some are created, some deleted, and some get a
+// new spec.
 func change(r *rand.Rand, before config.Objects) config.Objects {
 	after := randomObjects(r)
 	after.Pools = changed(r, before.Pools, after.Pools)
@@ -86,7 +87,8 @@ func lastValid(o metav1.Object) string {
 	return reflect.ValueOf(o).Elem().FieldByName("Status").FieldByName("LastValid").String()
 }
 
-// onceValid removes the BGPAdvertisements that were never valid. Such advertisements can still be in use for some of their pools.
+// onceValid removes the BGPAdvertisements that were never valid. Such advertisements can still be
+// in use for some of their pools.
 func onceValid(c lb.Config, o config.Objects) lb.Config {
 	c.BGPAdvertisements = slices.DeleteFunc(slices.Clone(c.BGPAdvertisements), func(used lb.BGPAdvertisement) bool {
 		return slices.ContainsFunc(o.BGPAdvertisements, func(ad v1beta1.BGPAdvertisement) bool {
@@ -96,9 +98,11 @@ func onceValid(c lb.Config, o config.Objects) lb.Config {
 	return c
 }
 
-// A process that has just started uses the same configuration as a process that has seen all changes. The comparison leaves out
-// BGPAdvertisements that were never valid. Such an advertisement may select a deleted pool by its labels. A running process remembers these
-// labels. A restarted process reads them from status.lastValid, where they are stored only for advertisements that have been valid.
+// A process that has just started uses the same configuration as a process that has seen all
+// changes. The comparison leaves out BGPAdvertisements that were never valid. Such an advertisement
+// may select a deleted pool by its labels. A running process remembers these labels. A restarted
+// process reads them from status.lastValid, where they are stored only for advertisements that have
+// been valid.
 func TestRestartedProcessDecidesLikeOthers(t *testing.T) {
 	replaced := 0
 	runs := rounds
@@ -158,7 +162,8 @@ func TestRestartWithInvalidObjects(t *testing.T) {
 	}
 }
 
-// A process may miss a short-lived valid version that the controller saw, or the other way round. In both cases, the stored version wins.
+// A process may miss a short-lived valid version that the controller saw, or the other way round.
+// In both cases, the stored version wins.
 func TestStoredVersionReplacesMemory(t *testing.T) {
 	var running config.Keeper
 	blue := pool("blue", "192.0.2.0/24")
@@ -183,8 +188,8 @@ func TestStoredVersionReplacesMemory(t *testing.T) {
 	}
 }
 
-// The controller does not read Secrets, so it stores a version as valid even if its Secret is missing. A running speaker must then keep
-// using the previous version, which it still has in memory.
+// The controller does not read Secrets, so it stores a version as valid even if its Secret is
+// missing. A running speaker must then keep using the previous version, which it still has in memory.
 func TestSessionSurvivesChangeToMissingSecret(t *testing.T) {
 	var controller, running config.Keeper
 	o := store(&controller, bgpObjects())
@@ -201,7 +206,8 @@ func TestSessionSurvivesChangeToMissingSecret(t *testing.T) {
 	}
 }
 
-// An invalid change of a BGPPeer may also change passwordSecret or select other nodes. The last valid version still needs the original Secret.
+// An invalid change of a BGPPeer may also change passwordSecret or select other nodes. The last
+// valid version still needs the original Secret.
 func TestSessionWithSecretSurvivesRestart(t *testing.T) {
 	for name, change := range map[string]func(*v1beta2.BGPPeerSpec){
 		"the same Secret": func(*v1beta2.BGPPeerSpec) {},

@@ -86,7 +86,8 @@ func passwordIn(secret string) func(*v1beta2.BGPPeer) {
 	return spec(func(s *v1beta2.BGPPeerSpec) { s.PasswordSecret.Name = secret })
 }
 
-// compiled returns the lb.Peer that Parse produces for the default BGPPeer. It applies the changes to this lb.Peer.
+// compiled returns the lb.Peer that Parse produces for the default BGPPeer. It applies the changes
+// to this lb.Peer.
 func compiled(name, address string, changes ...func(*lb.Peer)) lb.Peer {
 	p := lb.Peer{
 		Name: lb.PeerName(name), ASNumbers: lb.ASNumbers{MyASN: 64512, ASN: 64513},
@@ -164,7 +165,8 @@ func problem(object, field, message string) lb.Problem {
 	return lb.Problem{Object: lb.ObjectRef{Kind: kind, Namespace: namespace, Name: name}, Field: field, Message: message}
 }
 
-// verbatim returns a problem whose message must stay unchanged, because users' tests compare the whole text.
+// verbatim returns a problem whose message must stay unchanged, because users' tests compare the
+// whole text.
 func verbatim(object, field, message string) lb.Problem {
 	p := problem(object, field, message)
 	p.Verbatim = true

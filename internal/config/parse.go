@@ -32,7 +32,8 @@ type Objects struct {
 	// Node is the node of a speaker, and empty in other programs. It limits only which Secrets are
 	// needed: a speaker compares its node with the others, so it gets the whole configuration.
 	Node lb.NodeName
-	// RecordedPools lists the pools from which Services got their addresses. These pools may have been deleted: see [Keeper].
+	// RecordedPools lists the pools from which Services got their addresses. These pools may have
+	// been deleted: see [Keeper].
 	RecordedPools []string
 	Surroundings
 
@@ -58,9 +59,11 @@ type Secret struct {
 	Type string
 	// Password is the value of the key "password", or empty.
 	Password lb.Secret
-	// Empty is true if the Secret has the key "password" with an empty value. The session then uses no TCP MD5 signatures.
+	// Empty is true if the Secret has the key "password" with an empty value. The session then uses
+	// no TCP MD5 signatures.
 	Empty bool
-	// Error says why the Secret cannot be read. It is set only if no read has succeeded so far. If Error is set, Type is empty.
+	// Error says why the Secret cannot be read. It is set only if no read has succeeded so far. If
+	// Error is set, Type is empty.
 	Error string
 }
 
@@ -98,8 +101,9 @@ func parse(o Objects) (lb.Config, []lb.Problem, references) {
 	return c, r.problems, refs
 }
 
-// SelectedNodes returns the sorted names of the nodes that the nodeSelectors of a BGPPeer or BGPAdvertisement select. It returns
-// all nodes if the object is of another kind, or if the selectors are invalid.
+// SelectedNodes returns the sorted names of the nodes that the nodeSelectors of a BGPPeer or
+// BGPAdvertisement select. It returns all nodes if the object is of another kind, or if the
+// selectors are invalid.
 func (o Objects) SelectedNodes(ref lb.ObjectRef) []lb.NodeName {
 	for _, p := range o.Peers {
 		if ref == refTo(peerKind, &p) {
@@ -173,7 +177,8 @@ func (o Objects) All() iter.Seq2[lb.ObjectRef, Object] {
 	}
 }
 
-// clone returns a shallow copy of the objects: their specs still share pointers, slices and maps with the originals.
+// clone returns a shallow copy of the objects: their specs still share pointers, slices and maps
+// with the originals.
 func (o Objects) clone() Objects {
 	o.Pools = slices.Clone(o.Pools)
 	o.L2Advertisements = slices.Clone(o.L2Advertisements)
@@ -206,7 +211,8 @@ func refTo(kind string, o metav1.Object) lb.ObjectRef {
 	return lb.ObjectRef{Kind: kind, Namespace: o.GetNamespace(), Name: o.GetName()}
 }
 
-// byPrecedence sorts objects by precedence in conflicts: objects that are already in use come first, and otherwise older objects come first.
+// byPrecedence sorts objects by precedence in conflicts: objects that are already in use come
+// first, and otherwise older objects come first.
 func byPrecedence[T any, P object[T]](kind string, items []T, inUse map[lb.ObjectRef]bool) []T {
 	changed := func(o P) int {
 		if inUse[refTo(kind, o)] {

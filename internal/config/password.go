@@ -7,13 +7,14 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// withoutNewline returns a password without trailing newlines. Editors and commands such as echo add newlines, but the password on a router
-// never ends with one.
+// withoutNewline returns a password without trailing newlines. Editors and commands such as echo
+// add newlines, but the password on a router never ends with one.
 func withoutNewline(password lb.Secret) lb.Secret {
 	return lb.Secret(strings.TrimRight(string(password), "\r\n"))
 }
 
-// Notices returns a notice for each password with a trailing newline. Herald ignores the newline. A notice does not make an object invalid.
+// Notices returns a notice for each password with a trailing newline. Herald ignores the newline. A
+// notice does not make an object invalid.
 func Notices(o Objects) []lb.Problem {
 	secrets := secretsByName(o.Secrets)
 	var out []lb.Problem

@@ -22,7 +22,8 @@ const (
 	defaultRestartTime = 120 * time.Second
 	// minKeepalive is the shortest interval that RFC 4271, section 4.4, permits.
 	minKeepalive = time.Second
-	// maxPassword is the longest key in bytes that the kernel accepts: TCP_MD5SIG_MAXKEYLEN in linux/tcp.h.
+	// maxPassword is the longest key in bytes that the kernel accepts: TCP_MD5SIG_MAXKEYLEN in
+	// linux/tcp.h.
 	maxPassword = 80
 )
 
@@ -130,8 +131,9 @@ func (r *objectReport) address(field, text, what string) netip.Addr {
 	return a
 }
 
-// parseTimers sets the timers of a peer. If only the keepalive time is set, the hold time is three times as long. A missing keepalive time
-// stays 0, because its default depends on the negotiated hold time.
+// parseTimers sets the timers of a peer. If only the keepalive time is set, the hold time is three
+// times as long. A missing keepalive time stays 0, because its default depends on the negotiated
+// hold time.
 func parseTimers(r *objectReport, s v1beta2.BGPPeerSpec, p *lb.Peer) {
 	hold, keepalive := defaultHoldTime, duration(s.KeepaliveTime)
 	switch {

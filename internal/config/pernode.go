@@ -55,7 +55,8 @@ func checkGatewaySource(r *objectReport, p lb.Peer) {
 	}
 }
 
-// parseASNSource checks only the name of the label or annotation. A bad value is a problem of one node, and not of the peer.
+// parseASNSource checks only the name of the label or annotation. A bad value is a problem of one
+// node, and not of the peer.
 func parseASNSource(r *objectReport, s v1beta2.BGPPeerSpec) lb.ASNSource {
 	if s.MyASNFrom == nil {
 		return lb.ASNSource{}

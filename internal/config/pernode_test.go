@@ -53,7 +53,8 @@ func TestProblemsOfFieldsThatNodesFillIn(t *testing.T) {
 	}
 }
 
-// Only a node can tell whether two peers lead to the same router, and a Node without the label spoils nothing for the others.
+// Only a node can tell whether two peers lead to the same router, and a Node without the label
+// spoils nothing for the others.
 func TestPeersThatNodesFillInDoNotConflict(t *testing.T) {
 	multiHop := func(s *v1beta2.BGPPeerSpec) {
 		s.PeerASN = 0

@@ -5,8 +5,9 @@ import (
 	"slices"
 )
 
-// podRanges returns the networks in which pods have addresses. Calico and Cilium ignore the podCIDRs of the Nodes by default. So these count
-// only if no pod of their IP family is known, or if one is in them. A pod outside of them stands for a small network around its address.
+// podRanges returns the networks in which pods have addresses. Calico and Cilium ignore the
+// podCIDRs of the Nodes by default. So these count only if no pod of their IP family is known, or
+// if one is in them. A pod outside of them stands for a small network around its address.
 func (o Objects) podRanges() (out []netip.Prefix) {
 	var declared []netip.Prefix
 	ofNodes := map[netip.Addr]bool{}

@@ -21,8 +21,8 @@ type usedRange struct {
 	pool string
 }
 
-// usedRanges holds non-overlapping ranges, sorted by their last address. It is a B-tree, because a pool can have
-// 100,000 ranges, and a B-tree is cheap to clone.
+// usedRanges holds non-overlapping ranges, sorted by their last address. It is a B-tree, because a
+// pool can have 100,000 ranges, and a B-tree is cheap to clone.
 type usedRanges = *btree.BTreeG[usedRange]
 
 func newUsedRanges() usedRanges {

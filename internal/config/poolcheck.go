@@ -11,7 +11,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// PoolWarning says why a valid pool does not work, or probably not as its author expects. Herald uses the pool anyway.
+// PoolWarning says why a valid pool does not work, or probably not as its author expects. Herald
+// uses the pool anyway.
 type PoolWarning struct {
 	Pool lb.PoolName
 	// Ranges are the addresses concerned. They are empty if the warning concerns the whole pool.
@@ -30,8 +31,8 @@ func (w PoolWarning) Covers(a netip.Addr) bool {
 	return slices.ContainsFunc(w.Ranges, func(r lb.Range) bool { return r.Contains(a) })
 }
 
-// CheckPools compares the pools of a configuration with their advertisements, the nodes and their networks. It is silent about what the
-// speakers have not reported yet.
+// CheckPools compares the pools of a configuration with their advertisements, the nodes and their
+// networks. It is silent about what the speakers have not reported yet.
 func (o Objects) CheckPools(c lb.Config) (out []PoolWarning) {
 	networks := o.surveyNetworks()
 	routed := o.routedPools()
@@ -48,7 +49,8 @@ func (o Objects) CheckPools(c lb.Config) (out []PoolWarning) {
 	return out
 }
 
-// PoolWarningsAfter returns the warnings that a change causes, and all warnings about the pools that it names.
+// PoolWarningsAfter returns the warnings that a change causes, and all warnings about the pools
+// that it names.
 func PoolWarningsAfter(before, after []PoolWarning, named ...lb.PoolName) (out []string) {
 	known := map[string]bool{}
 	for _, w := range before {
@@ -225,7 +227,8 @@ func (c *poolCheck) specialRanges() *netipx.IPSet {
 	return rest
 }
 
-// families returns the addresses of the IP families that the cluster has. A pool with both families also works in a cluster with one.
+// families returns the addresses of the IP families that the cluster has. A pool with both families
+// also works in a cluster with one.
 func (c *poolCheck) families(all *netipx.IPSet, hasFamily func(netip.Addr) bool) *netipx.IPSet {
 	ranges := rangesOf(all)
 	usable := slices.DeleteFunc(slices.Clone(ranges), func(r lb.Range) bool { return !hasFamily(r.First) })

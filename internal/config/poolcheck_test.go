@@ -10,7 +10,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// twoRacks returns a dual-stack cluster with an L2Advertisement for all pools. Node a has a link without an address.
+// twoRacks returns a dual-stack cluster with an L2Advertisement for all pools. Node a has a link
+// without an address.
 func twoRacks() config.Objects {
 	o := config.Objects{L2Advertisements: []v1beta1.L2Advertisement{l2("all", v1beta1.L2AdvertisementSpec{})}}
 	o.ServiceRanges = []netip.Prefix{netip.MustParsePrefix("10.96.0.0/16"), netip.MustParsePrefix("fd00:96::/112")}

@@ -10,8 +10,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// poolPrefixes holds the prefixes of a valid pool. These prefixes limit the aggregation length of BGPAdvertisements. An invalid
-// pool has no prefixes, and so fits every advertisement.
+// poolPrefixes holds the prefixes of a valid pool. These prefixes limit the aggregation length of
+// BGPAdvertisements. An invalid pool has no prefixes, and so fits every advertisement.
 type poolPrefixes []rangePrefix
 
 type rangePrefix struct {
@@ -99,8 +99,9 @@ func (o Objects) checkAttributes(r *objectReport, ad lb.BGPAdvertisement, pool l
 	return ad.Nodes, contradicts
 }
 
-// makeSameRoutes reports whether both advertisements would send the same prefixes of a pool from the same node to the same peer.
-// Advertisements with serviceSelectors are compared later, for each Service.
+// makeSameRoutes reports whether both advertisements would send the same prefixes of a pool from
+// the same node to the same peer. Advertisements with serviceSelectors are compared later, for each
+// Service.
 func (o Objects) makeSameRoutes(a, b lb.BGPAdvertisement, prefixes poolPrefixes) bool {
 	samePrefix := func(p rangePrefix) bool { return a.Prefix(p.shortest.Addr()) == b.Prefix(p.shortest.Addr()) }
 	samePeer := a.Peers == nil || slices.ContainsFunc(a.Peers, b.SelectsPeer)
@@ -108,7 +109,8 @@ func (o Objects) makeSameRoutes(a, b lb.BGPAdvertisement, prefixes poolPrefixes)
 	return forAllServices && samePeer && o.shareNode(a.Nodes, b.Nodes) && slices.ContainsFunc(prefixes, samePrefix)
 }
 
-// shareNode reports whether the two lists have a node in common. If no nodes are known, it returns true.
+// shareNode reports whether the two lists have a node in common. If no nodes are known, it returns
+// true.
 func (o Objects) shareNode(a, b []lb.NodeName) bool {
 	return len(o.Nodes) == 0 || slices.ContainsFunc(a, func(n lb.NodeName) bool { return slices.Contains(b, n) })
 }

@@ -11,7 +11,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// RoutedAnnotation on a pool, with the value "true", says that a router leads to its addresses, so they need not be in a network of the nodes.
+// RoutedAnnotation on a pool, with the value "true", says that a router leads to its addresses, so
+// they need not be in a network of the nodes.
 const RoutedAnnotation = "metallb.io/routed"
 
 func (o Objects) routedPools() map[lb.PoolName]bool {
@@ -66,7 +67,8 @@ func (s networkSurvey) hasReported(node lb.NodeName) bool {
 	return reported
 }
 
-// answers reports whether an advertisement lets a node answer in a network that matches. A node without a report may have any network.
+// answers reports whether an advertisement lets a node answer in a network that matches. A node
+// without a report may have any network.
 func (s networkSurvey) answers(ad lb.L2Advertisement, node lb.NodeName, matches func(lb.Network) bool) bool {
 	_, selected := slices.BinarySearch(ad.Nodes, node)
 	if !selected || !s.hasReported(node) {
@@ -89,7 +91,8 @@ func (s networkSurvey) hasLink(ad lb.L2Advertisement) bool {
 	return slices.ContainsFunc(ad.Nodes, func(node lb.NodeName) bool { return s.answers(ad, node, func(lb.Network) bool { return true }) })
 }
 
-// namesPlainLink reports whether an advertisement names a link without an address. Such a link can lead to any network.
+// namesPlainLink reports whether an advertisement names a link without an address. Such a link can
+// lead to any network.
 func (s networkSurvey) namesPlainLink(ad lb.L2Advertisement) bool {
 	return slices.ContainsFunc(ad.Nodes, func(node lb.NodeName) bool {
 		return slices.ContainsFunc(s.reported[node], func(n lb.Network) bool {
@@ -111,7 +114,8 @@ func (s networkSurvey) describe(network netip.Prefix) string {
 	return lb.JoinNames(lb.SortedSet(slices.Clone(s.members[network]))) + " on " + lb.JoinNames(lb.SortedSet(links))
 }
 
-// advertisements checks that clients find the addresses. A pool without any advertisement may just have been created, and is left alone.
+// advertisements checks that clients find the addresses. A pool without any advertisement may just
+// have been created, and is left alone.
 func (c *poolCheck) advertisements(all lb.Config, addresses *netipx.IPSet, s networkSurvey, routed bool) {
 	layer2 := slices.DeleteFunc(slices.Clone(all.L2Advertisements), func(ad lb.L2Advertisement) bool { return !slices.Contains(ad.Pools, c.pool.Name) })
 	overBGP := slices.ContainsFunc(all.BGPAdvertisements, func(ad lb.BGPAdvertisement) bool { return slices.Contains(ad.Pools, c.pool.Name) })

@@ -42,7 +42,8 @@ func randomObjects(r *rand.Rand) config.Objects {
 	return o
 }
 
-// randomPool returns a pool that is sometimes invalid. It uses only a few addresses, so that pools often overlap.
+// randomPool returns a pool that is sometimes invalid. It uses only a few addresses, so that pools
+// often overlap.
 func randomPool(r *rand.Rand, name string) v1beta1.IPAddressPool {
 	var addresses []string
 	for range r.IntN(3) + min(1, r.IntN(20)) {
@@ -112,8 +113,9 @@ func TestParseDoesNotModifyObjects(t *testing.T) {
 	})
 }
 
-// Removing the invalid objects does not change the result. The test removes invalid pools in a separate step and then compares only
-// the pools, because an advertisement can select a pool even if that pool is invalid.
+// Removing the invalid objects does not change the result. The test removes invalid pools in a
+// separate step and then compares only the pools, because an advertisement can select a pool even
+// if that pool is invalid.
 func TestInvalidObjectsDoNotAffectOthers(t *testing.T) {
 	forRandomObjects(t, func(t *testing.T, _ *rand.Rand, o config.Objects) {
 		with, problems := config.Parse(o)
@@ -135,7 +137,8 @@ func bad(problems []lb.Problem, kind, name string) bool {
 	return slices.ContainsFunc(problems, func(p lb.Problem) bool { return p.Object.Kind == kind && p.Object.Name == name })
 }
 
-// Every object is either used or has a problem. Both can be true only if a part of the object conflicts with another object.
+// Every object is either used or has a problem. Both can be true only if a part of the object
+// conflicts with another object.
 func TestEveryObjectIsUsedOrHasAProblem(t *testing.T) {
 	forRandomObjects(t, func(t *testing.T, _ *rand.Rand, o config.Objects) {
 		c, problems := config.Parse(o)
@@ -211,7 +214,8 @@ func and(p v1beta1.IPAddressPool, addresses string) v1beta1.IPAddressPool {
 	return with(p, func(p *v1beta1.IPAddressPool) { p.Spec.Addresses = append(slices.Clone(p.Spec.Addresses), addresses) })
 }
 
-// FuzzParse puts random text into the fields of a pool and an advertisement, and parses them together with a valid pool.
+// FuzzParse puts random text into the fields of a pool and an advertisement, and parses them
+// together with a valid pool.
 func FuzzParse(f *testing.F) {
 	f.Add("192.0.2.0/24", "blue", "tier", "In", "front", "eth0", 1, int32(50))
 	f.Add("10.0.0.1-10.0.0.9", "green", "example.com/tier", "DoesNotExist", "", "", -1, int32(0))
@@ -242,7 +246,8 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// checkFuzzed checks that the valid pool is used, and that the other objects are either used or have a problem.
+// checkFuzzed checks that the valid pool is used, and that the other objects are either used or
+// have a problem.
 func checkFuzzed(t *testing.T, c lb.Config, problems []lb.Problem) {
 	t.Helper()
 	has := func(name lb.PoolName) bool {

@@ -10,7 +10,8 @@ import (
 // maxQuarantined limits how many quarantined addresses the status of a pool lists.
 const maxQuarantined = 256
 
-// SetQuarantine writes the quarantined addresses into the status of an IPAddressPool, and ignores other kinds. Pass them sorted.
+// SetQuarantine writes the quarantined addresses into the status of an IPAddressPool, and ignores
+// other kinds. Pass them sorted.
 func SetQuarantine(o metav1.Object, all []lb.Quarantined) {
 	pool, ok := o.(*v1beta1.IPAddressPool)
 	if !ok {
@@ -25,7 +26,8 @@ func SetQuarantine(o metav1.Object, all []lb.Quarantined) {
 	}
 }
 
-// Quarantine returns the quarantined addresses in the status of the given pools. It skips entries that it cannot parse.
+// Quarantine returns the quarantined addresses in the status of the given pools. It skips entries
+// that it cannot parse.
 func Quarantine(pools []v1beta1.IPAddressPool) (out []lb.Quarantined) {
 	for i := range pools {
 		for _, q := range pools[i].Status.Quarantined {

@@ -13,14 +13,15 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// ParseRange parses a CIDR, a range of the form "first-last", or a single address. The CIDR may have host bits set. Spaces around the
-// addresses are allowed, and so is each kind of dash.
+// ParseRange parses a CIDR, a range of the form "first-last", or a single address. The CIDR may
+// have host bits set. Spaces around the addresses are allowed, and so is each kind of dash.
 func ParseRange(text string) (lb.Range, error) {
 	r, _, err := parseRange(text)
 	return r, err
 }
 
-// RangeWarnings names the ranges and host parts that are valid, but may not mean what the user thinks, or that MetalLB would refuse.
+// RangeWarnings names the ranges and host parts that are valid, but may not mean what the user
+// thinks, or that MetalLB would refuse.
 func RangeWarnings(pool *v1beta1.IPAddressPool) (out []string) {
 	check := func(field string, texts []string) {
 		for i, text := range texts {

@@ -11,14 +11,16 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// references holds the objects that BGPPeers and advertisements refer to. Its JSON form is part of status.lastValid.
+// references holds the objects that BGPPeers and advertisements refer to. Its JSON form is part of
+// status.lastValid.
 type references struct {
 	// BFDProfiles holds the specs by name. The spec of an invalid profile is nil.
 	BFDProfiles map[string]*v1beta1.BFDProfileSpec `json:"bfdProfiles,omitempty"`
 	// Communities maps each alias to its value, such as "64512:100".
 	Communities map[string]string `json:"communities,omitempty"`
 	Secrets     map[string]Secret `json:"-"`
-	// Pools holds the labels of the pools that ipAddressPoolSelectors match. A deleted pool is kept while it is in Objects.RecordedPools.
+	// Pools holds the labels of the pools that ipAddressPoolSelectors match. A deleted pool is kept
+	// while it is in Objects.RecordedPools.
 	Pools map[string]map[string]string `json:"pools,omitempty"`
 }
 
@@ -65,7 +67,8 @@ func only[V any](all map[string]V, names ...string) map[string]V {
 	return out
 }
 
-// withFallback returns a copy of the references. Where a profile, alias or Secret is missing or invalid, the copy uses the one from "earlier".
+// withFallback returns a copy of the references. Where a profile, alias or Secret is missing or
+// invalid, the copy uses the one from "earlier".
 func (r references) withFallback(earlier references) references {
 	out := references{BFDProfiles: maps.Clone(r.BFDProfiles), Communities: maps.Clone(r.Communities), Secrets: maps.Clone(r.Secrets), Pools: r.Pools}
 	for name, profile := range earlier.BFDProfiles {
@@ -86,7 +89,8 @@ func (r references) withFallback(earlier references) references {
 	return out
 }
 
-// community resolves an item of spec.communities. It tries the text as a community value, then as an alias, then as a well-known name.
+// community resolves an item of spec.communities. It tries the text as a community value, then as
+// an alias, then as a well-known name.
 func (r references) community(text string) (community, error) {
 	c, err := parseCommunity(text)
 	if err == nil {
@@ -117,8 +121,8 @@ func (r references) bfdProfile(peer, name string) (*lb.BFDProfile, error) {
 	return nil, fmt.Errorf("peer %s referencing invalid bfd profile %s", peer, name)
 }
 
-// password resolves the passwordSecret of a BGPPeer. Do not change the errors for a missing Secret or a wrong type: users' tests compare the exact
-// text, including the trailing space.
+// password resolves the passwordSecret of a BGPPeer. Do not change the errors for a missing Secret
+// or a wrong type: users' tests compare the exact text, including the trailing space.
 func (r references) password(peer v1beta2.BGPPeer) (lb.Secret, error) {
 	name := peer.Spec.PasswordSecret.Name
 	s, exists := r.Secrets[name]
@@ -146,8 +150,9 @@ func secretsByName(secrets []Secret) map[string]Secret {
 	return out
 }
 
-// WithPlaceholderSecrets returns the objects with a valid placeholder for each of the [PasswordSecrets]. It is for
-// processes that have no permission to read Secrets. The speakers report problems with the real Secrets.
+// WithPlaceholderSecrets returns the objects with a valid placeholder for each of the
+// [PasswordSecrets]. It is for processes that have no permission to read Secrets. The speakers
+// report problems with the real Secrets.
 func (o Objects) WithPlaceholderSecrets() Objects {
 	o.Secrets = nil
 	for _, name := range PasswordSecrets(o.Peers) {
@@ -160,13 +165,15 @@ func placeholderSecret(name string) Secret {
 	return Secret{Name: name, Type: string(corev1.SecretTypeBasicAuth), Password: lb.UnknownPassword(name)}
 }
 
-// PasswordSecrets returns the sorted names of the Secrets that BGPPeers name in passwordSecret. It includes the Secret of each peer's last valid
-// version, because a restarted process needs the Secret to use that version.
+// PasswordSecrets returns the sorted names of the Secrets that BGPPeers name in passwordSecret. It
+// includes the Secret of each peer's last valid version, because a restarted process needs the
+// Secret to use that version.
 func PasswordSecrets(peers []v1beta2.BGPPeer) []string {
 	return passwordSecrets(peers, func(v1beta2.BGPPeerSpec) bool { return true })
 }
 
-// OwnPasswordSecrets is like [PasswordSecrets], but considers a current or last valid BGPPeer spec only if that spec selects the node o.Node.
+// OwnPasswordSecrets is like [PasswordSecrets], but considers a current or last valid BGPPeer spec
+// only if that spec selects the node o.Node.
 func (o Objects) OwnPasswordSecrets() []string {
 	return passwordSecrets(o.Peers, func(spec v1beta2.BGPPeerSpec) bool { return o.concernsNode(spec) })
 }

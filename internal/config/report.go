@@ -24,14 +24,16 @@ type objectReport struct {
 	count   int
 }
 
-// maxProblems limits the number of reported problems for each object, because a list can have 100,000 invalid items.
+// maxProblems limits the number of reported problems for each object, because a list can have
+// 100,000 invalid items.
 const maxProblems = 1000
 
 func (r *objectReport) add(field, format string, args ...any) {
 	r.addProblem(lb.Problem{Object: r.object, Field: field, Message: fmt.Sprintf(format, args...)})
 }
 
-// addVerbatim adds a problem whose message must be shown unchanged, because users' tests compare the whole text.
+// addVerbatim adds a problem whose message must be shown unchanged, because users' tests compare
+// the whole text.
 func (r *objectReport) addVerbatim(field, message string) {
 	r.addProblem(lb.Problem{Object: r.object, Field: field, Message: message, Verbatim: true})
 }

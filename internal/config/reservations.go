@@ -10,10 +10,12 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// maxReserved limits how many reserved addresses the status of a pool lists. A complete list could exceed the size limit of an object.
+// maxReserved limits how many reserved addresses the status of a pool lists. A complete list could
+// exceed the size limit of an object.
 const maxReserved = 256
 
-// SetReservations writes the reservations into the status of an IPAddressPool, and ignores other kinds. Pass the reservations sorted oldest first.
+// SetReservations writes the reservations into the status of an IPAddressPool, and ignores other
+// kinds. Pass the reservations sorted oldest first.
 func SetReservations(o metav1.Object, reserved []lb.Reservation) {
 	pool, ok := o.(*v1beta1.IPAddressPool)
 	if !ok {
@@ -40,7 +42,8 @@ func SetReservations(o metav1.Object, reserved []lb.Reservation) {
 	}
 }
 
-// Reservations returns the reserved addresses in the status of the given pools. It skips entries that it cannot parse.
+// Reservations returns the reserved addresses in the status of the given pools. It skips entries
+// that it cannot parse.
 func Reservations(pools []v1beta1.IPAddressPool) (out []lb.Reservation) {
 	for _, pool := range pools {
 		for _, listed := range pool.Status.Reserved {

@@ -13,7 +13,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// A restarted controller reads the reservations that the previous controller wrote. The status lists only the newest reservations.
+// A restarted controller reads the reservations that the previous controller wrote. The status
+// lists only the newest reservations.
 func TestThePoolListsTheLastReservations(t *testing.T) {
 	var reserved []lb.Reservation
 	addr := netip.MustParseAddr("10.0.0.0")

@@ -18,7 +18,8 @@ type Restart struct {
 	WithinSeconds int `json:"withinSeconds"`
 	// MayBreakConnections is false if a router with graceful restart keeps the routes.
 	MayBreakConnections bool `json:"mayBreakConnections"`
-	// OnlyIfPasswordDiffers means that only the password may change, and that it is in a Secret that was not read.
+	// OnlyIfPasswordDiffers means that only the password may change, and that it is in a Secret
+	// that was not read.
 	OnlyIfPasswordDiffers bool `json:"onlyIfPasswordDiffers,omitempty"`
 
 	// graceful is enableGracefulRestart after the change.
@@ -46,7 +47,8 @@ func Restarts(before, after Peering) (out []Restart) {
 	return out
 }
 
-// on returns the settings of a peer on each of its nodes. It leaves out the nodes that lack their AS number.
+// on returns the settings of a peer on each of its nodes. It leaves out the nodes that lack their
+// AS number.
 func (p Peering) on(peer lb.Peer) map[lb.NodeName]lb.Peer {
 	out := map[lb.NodeName]lb.Peer{}
 	for _, node := range p.Nodes {
@@ -84,8 +86,9 @@ func newRestart(before, after map[lb.NodeName]lb.Peer, peer lb.Peer, group lb.Tu
 	return r
 }
 
-// keepsRoutes reports whether a router with graceful restart keeps the routes. It drops them if the new session lacks the capability
-// (RFC 4724, section 4.2), or belongs to another neighbor. BIRD also drops them when it gets a new password.
+// keepsRoutes reports whether a router with graceful restart keeps the routes. It drops them if the
+// new session lacks the capability (RFC 4724, section 4.2), or belongs to another neighbor. BIRD
+// also drops them when it gets a new password.
 func keepsRoutes(before, after lb.Peer) bool {
 	sameNeighbor := before.SameRouter(after) && before.EffectiveASN() == after.EffectiveASN() && before.Password == after.Password
 	return sameNeighbor && before.GracefulRestart && after.GracefulRestart

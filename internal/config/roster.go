@@ -2,8 +2,9 @@ package config
 
 import "github.com/herald-lb/herald/internal/lb"
 
-// Roster returns the nodes with a speaker and the speakers' settings, as the speakers report them. A node keeps its place while its speaker
-// restarts. The settings on a node that is not ready may be outdated, and do not count.
+// Roster returns the nodes with a speaker and the speakers' settings, as the speakers report them.
+// A node keeps its place while its speaker restarts. The settings on a node that is not ready may
+// be outdated, and do not count.
 func (s Surroundings) Roster() lb.Roster {
 	roster := lb.Roster{Speakers: s.Voters}
 	for _, node := range s.Voters {
@@ -12,5 +13,6 @@ func (s Surroundings) Roster() lb.Roster {
 	return roster
 }
 
-// KnowsSpeakerSettings reports whether a speaker has reported its settings. Those of MetalLB and of early releases do not.
+// KnowsSpeakerSettings reports whether a speaker has reported its settings. Those of MetalLB and of
+// early releases do not.
 func (s Surroundings) KnowsSpeakerSettings() bool { return len(s.Hosts) > 0 }

@@ -22,7 +22,8 @@ func poolWith(t *testing.T, name, spec string) v1beta1.IPAddressPool {
 	return p
 }
 
-// reporting returns the surroundings of nodes with these preferred networks. "?" is a speaker without a report.
+// reporting returns the surroundings of nodes with these preferred networks. "?" is a speaker
+// without a report.
 func reporting(networks ...string) config.Surroundings {
 	s := config.Surroundings{Hosts: map[lb.NodeName]lb.Host{}}
 	for i, text := range networks {

@@ -7,13 +7,15 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// WithUnused adds to a configuration the objects that it lacks because of their problems, or because the speakers have rejected them in these sessions.
+// WithUnused adds to a configuration the objects that it lacks because of their problems, or
+// because the speakers have rejected them in these sessions.
 func (o Objects) WithUnused(c lb.Config, problems []lb.Problem, sessions []v1beta1.BGPSessionStateStatus) lb.Config {
 	c.UnusedPeers, c.UnusedAdvertisements = o.unused(problems, c)
 	return withoutRejectedPeers(c, sessions)
 }
 
-// unused needs sorted problems. It also returns an advertisement whose last valid version is in use, because that may select other pools.
+// unused needs sorted problems. It also returns an advertisement whose last valid version is in
+// use, because that may select other pools.
 func (o Objects) unused(problems []lb.Problem, c lb.Config) (peers, advertisements []lb.Unused) {
 	if len(problems) == 0 {
 		return nil, nil
@@ -65,8 +67,8 @@ func (s poolSelection) among(refs references) []lb.PoolName {
 	return selectPools((&report{}).forObject(lb.ObjectRef{}), s.names, s.selectors, refs)
 }
 
-// withoutRejectedPeers returns a configuration in which a peer is unused if all speakers that report it have found it invalid. Only speakers
-// read the Secret of a peer.
+// withoutRejectedPeers returns a configuration in which a peer is unused if all speakers that
+// report it have found it invalid. Only speakers read the Secret of a peer.
 func withoutRejectedPeers(c lb.Config, sessions []v1beta1.BGPSessionStateStatus) lb.Config {
 	problems, accepted := map[string]string{}, map[string]bool{}
 	for _, s := range sessions {

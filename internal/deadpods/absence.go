@@ -7,30 +7,36 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// kube-proxy refuses clients on an address that its Service does not list. So a node returns to the lists as soon as it works, and a node that
-// fails again and again is removed later.
+// kube-proxy refuses clients on an address that its Service does not list. So a node returns to the
+// lists as soon as it works, and a node that fails again and again is removed later.
 const (
-	// shortGap is the silence for which a node always stays. A kube-proxy needs about as long to restore its rules.
+	// shortGap is the silence for which a node always stays. A kube-proxy needs about as long to
+	// restore its rules.
 	shortGap = time.Second
-	// A node that has recovered from a failure must fail for firstPatience before it is removed again, and twice as long after each further
-	// removal, up to lastPatience. That ends when it has not failed for calmTime.
+	// A node that has recovered from a failure must fail for firstPatience before it is removed
+	// again, and twice as long after each further removal, up to lastPatience. That ends when it
+	// has not failed for calmTime.
 	firstPatience = 10 * time.Second
 	lastPatience  = 40 * time.Second
 	calmTime      = 10 * time.Minute
-	// Speakers stop reporting a silent node after a minute. If the reports end after longSilence, the node counts as silent for noticeTime more:
-	// Kubernetes is late if the node has led the controller managers.
+	// Speakers stop reporting a silent node after a minute. If the reports end after longSilence,
+	// the node counts as silent for noticeTime more: Kubernetes is late if the node has led the
+	// controller managers.
 	longSilence = 55 * time.Second
 	noticeTime  = 30 * time.Second
 	// reportCheck is the time between two looks at a silent node, whose reports may expire.
 	reportCheck = 5 * time.Second
 )
 
-// Absence decides when a node is missing from the Services that list nodes. The zero value is a node that has never failed.
+// Absence decides when a node is missing from the Services that list nodes. The zero value is a
+// node that has never failed.
 type Absence struct {
 	silence failure
-	// dead means that the silence is more than a short gap. It lasts while Kubernetes calls the node NotReady: speakers say no more about it.
+	// dead means that the silence is more than a short gap. It lasts while Kubernetes calls the
+	// node NotReady: speakers say no more about it.
 	dead bool
-	// reported means that speakers report the node as silent. If they have only given up, it counts as silent until the time "presumed".
+	// reported means that speakers report the node as silent. If they have only given up, it counts
+	// as silent until the time "presumed".
 	reported bool
 	presumed time.Time
 }
@@ -71,7 +77,8 @@ func (a *Absence) Observe(o Observation, now time.Time) {
 // Silent reports whether the node is left out because it does not answer.
 func (a *Absence) Silent() bool { return a.silence.counts }
 
-// Dead reports whether people are told that the node does not answer. That harms no client, so it needs no patience.
+// Dead reports whether people are told that the node does not answer. That harms no client, so it
+// needs no patience.
 func (a *Absence) Dead() bool { return a.dead }
 
 // Deadlines returns the times at which the node needs another Observation, even if nothing changes.
@@ -91,7 +98,8 @@ func (a *Absence) Deadlines(now time.Time) (out []time.Time) {
 
 // failure follows the silences of a node.
 type failure struct {
-	// failing means that the node has failed at the time "since". "counts" means that this has lasted for the time "patience".
+	// failing means that the node has failed at the time "since". "counts" means that this has
+	// lasted for the time "patience".
 	failing, counts bool
 	since, ended    time.Time
 	patience        time.Duration

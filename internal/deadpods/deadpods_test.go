@@ -12,7 +12,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Each node is a letter, in upper case if the roster knows no speaker there. A report "ab" means that a has lost b, and "aB" that b answers a again.
+// Each node is a letter, in upper case if the roster knows no speaker there. A report "ab" means
+// that a has lost b, and "aB" that b answers a again.
 func TestJudge(t *testing.T) {
 	for name, tc := range map[string]struct{ ready, reports, lost, back string }{
 		"a third node has no speaker":            {"abC", "ab", "b", ""},

@@ -1,9 +1,11 @@
-// Package deadpods decides which pods the controller takes out of Services when their node dies. Kubernetes would need about 50 s to do that.
-// The package is pure, so the simulator runs it, too. Package nodefailure carries out its decisions.
-// It also decides from which of these pods a speaker keeps its clients: see package filtering.
+// Package deadpods decides which pods the controller takes out of Services when their node dies.
+// Kubernetes would need about 50 s to do that. The package is pure, so the simulator runs it, too.
+// Package nodefailure carries out its decisions. It also decides from which of these pods a speaker
+// keeps its clients: see package filtering.
 //
 //   - nodes.go: which nodes are dead, by the reports of the speakers? See [Judge].
-//   - pods.go: which pods may go? [Choose] spares those that Kubernetes might delete because of the mark.
+//   - pods.go: which pods may go? [Choose] spares those that Kubernetes might delete because of the
+//     mark.
 //   - absence.go: when does a node leave the Services that list nodes? See [Absence].
 //   - flows.go: which ports of pods does a node filter? See [ChooseSockets].
 //   - outage.go: when may it reset their connections? See [Outage].
@@ -35,13 +37,16 @@ type Loss struct {
 	Silent time.Duration
 }
 
-// Judge finds the dead nodes. "ready" are the nodes that Kubernetes counts as Ready, and "reports" holds the report of each speaker.
+// Judge finds the dead nodes. "ready" are the nodes that Kubernetes counts as Ready, and "reports"
+// holds the report of each speaker.
 //
-// A node is dead if two other nodes say so, or the only other one. The report of a node does not count if it is suspected itself. If half of the
-// nodes are suspected, the fault is probably in the network, and no node counts as dead. One of two nodes can: its witness reports it only while
-// a third machine answers, and has reached the API server with that report.
+// A node is dead if two other nodes say so, or the only other one. The report of a node does not
+// count if it is suspected itself. If half of the nodes are suspected, the fault is probably in the
+// network, and no node counts as dead. One of two nodes can: its witness reports it only while a
+// third machine answers, and has reached the API server with that report.
 //
-// Only nodes with a speaker count: others can neither report nor be reported. The reports may be newer than the roster.
+// Only nodes with a speaker count: others can neither report nor be reported. The reports may be
+// newer than the roster.
 func Judge(ready []lb.NodeName, roster lb.Roster, reports map[lb.NodeName][]lb.Silence) (v Verdict) {
 	losses := map[lb.NodeName]*Loss{}
 	back := map[lb.NodeName]bool{}

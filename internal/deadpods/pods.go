@@ -12,7 +12,8 @@ type Pod struct {
 	Owner Owner
 	// Outdated means that the pod's DaemonSet is rolling out another revision, or may be.
 	Outdated bool
-	// Guarded means that the node is cordoned, and that a PodDisruptionBudget selects the pod, or may do so.
+	// Guarded means that the node is cordoned, and that a PodDisruptionBudget selects the pod, or
+	// may do so.
 	Guarded bool
 }
 
@@ -26,17 +27,22 @@ const (
 	DaemonSet
 )
 
-// Endangered reports whether a mark could make Kubernetes delete a pod that it would otherwise keep. Nobody can undo that, so missed pings
-// are not enough: the pod stays until Kubernetes gives up on the node. In Kubernetes 1.37, an unready pod has these effects:
+// Endangered reports whether a mark could make Kubernetes delete a pod that it would otherwise
+// keep. Nobody can undo that, so missed pings are not enough: the pod stays until Kubernetes gives
+// up on the node. In Kubernetes 1.37, an unready pod has these effects:
 //
-//   - A DaemonSet replaces it if it is outdated, regardless of maxUnavailable and maxSurge (pkg/controller/daemon/update.go).
-//   - An eviction can pass over its budget (pkg/registry/core/pod/storage/eviction.go). A drain repeats its evictions until they succeed,
-//     and skips the pods of DaemonSets.
-//   - A ReplicaSet or a Job that shrinks picks it first, but deletes no more pods (ActivePodsWithRanks and ActivePods in pkg/controller).
-//   - A Deployment that rolls picks it first, within a limit that the readiness of old pods does not raise (pkg/controller/deployment/rolling.go).
-//   - A StatefulSet goes by ordinals, and waits for it (pkg/controller/statefulset/stateful_set_control.go).
-//     But with podManagementPolicy Parallel, it replaces it at once if it is outdated. Herald may not
-//     read StatefulSets, so a Service that opts in accepts that.
+//   - A DaemonSet replaces it if it is outdated, regardless of maxUnavailable and maxSurge
+//     (pkg/controller/daemon/update.go).
+//   - An eviction can pass over its budget (pkg/registry/core/pod/storage/eviction.go). A drain
+//     repeats its evictions until they succeed, and skips the pods of DaemonSets.
+//   - A ReplicaSet or a Job that shrinks picks it first, but deletes no more pods
+//     (ActivePodsWithRanks and ActivePods in pkg/controller).
+//   - A Deployment that rolls picks it first, within a limit that the readiness of old pods does
+//     not raise (pkg/controller/deployment/rolling.go).
+//   - A StatefulSet goes by ordinals, and waits for it
+//     (pkg/controller/statefulset/stateful_set_control.go). But with podManagementPolicy Parallel,
+//     it replaces it at once if it is outdated. Herald may not read StatefulSets, so a Service that
+//     opts in accepts that.
 func (p Pod) Endangered() bool {
 	if p.Owner == DaemonSet {
 		return p.Outdated
@@ -68,10 +74,12 @@ type Endpoint struct {
 	Node   lb.NodeName
 }
 
-// Choose returns the pods to take out, by UID, each with its Services that Herald handles. "services" must hold all Services of the pods.
+// Choose returns the pods to take out, by UID, each with its Services that Herald handles.
+// "services" must hold all Services of the pods.
 //
-// Readiness belongs to a pod, so one Service can protect the pod: by opting out, or by having no ready endpoint on a node that is not suspected.
-// No Service can opt in for a pod that is [Pod.Endangered].
+// Readiness belongs to a pod, so one Service can protect the pod: by opting out, or by having no
+// ready endpoint on a node that is not suspected. No Service can opt in for a pod that is
+// [Pod.Endangered].
 func Choose(pods []Pod, services []Service, suspected []lb.NodeName) map[string][]lb.ServiceKey {
 	type findings struct {
 		services           []lb.ServiceKey

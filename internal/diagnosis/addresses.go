@@ -11,7 +11,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Address is an address of a Service, together with the nodes that announce the address according to their reports.
+// Address is an address of a Service, together with the nodes that announce the address according
+// to their reports.
 type Address struct {
 	Address netip.Addr `json:"address"`
 	Service string     `json:"service"`
@@ -22,15 +23,16 @@ type Address struct {
 	// BGP lists the nodes that advertise the address. Peers lists the routers that get the routes.
 	BGP   []lb.NodeName `json:"bgp,omitempty"`
 	Peers []lb.PeerName `json:"peers,omitempty"`
-	// OwnedBy is set if the address is a node's own, and needs no announcement. It lists several nodes if they are behind one router,
-	// and is "a node" if the user cannot read the Nodes.
+	// OwnedBy is set if the address is a node's own, and needs no announcement. It lists several
+	// nodes if they are behind one router, and is "a node" if the user cannot read the Nodes.
 	OwnedBy lb.NodeName `json:"ownedBy,omitempty"`
 	// External means that the pool leaves the announcement to another program.
 	External bool `json:"announcedExternally,omitempty"`
-	// Unannounced explains why no node announces this address. It is set only if a node has a report for the Service.
+	// Unannounced explains why no node announces this address. It is set only if a node has a
+	// report for the Service.
 	Unannounced string `json:"unannounced,omitempty"`
-	// Unknown means that we cannot tell which nodes announce the address. Either the nodes' reports could not be read, or the last
-	// announcing node is NotReady and its speaker might still work.
+	// Unknown means that we cannot tell which nodes announce the address. Either the nodes' reports
+	// could not be read, or the last announcing node is NotReady and its speaker might still work.
 	Unknown bool `json:"unknown,omitempty"`
 }
 
@@ -42,7 +44,8 @@ func (a Address) Failed() bool {
 	return !a.Announced() && !a.External && (!a.Unknown || a.Unannounced != "")
 }
 
-// Announcers describes the nodes that announce the address, such as "node1 (layer 2)", or why there are none.
+// Announcers describes the nodes that announce the address, such as "node1 (layer 2)", or why there
+// are none.
 func (a Address) Announcers() string {
 	if a.External {
 		return "another program (not checked)"
@@ -93,7 +96,8 @@ func (d *Diagnosis) AddressesOf(s Service) (out []Address) {
 	return out
 }
 
-// addressesByService returns the addresses of all Services. An address appears once for each Service that has it.
+// addressesByService returns the addresses of all Services. An address appears once for each
+// Service that has it.
 func (d *Diagnosis) addressesByService() []Address {
 	out := make([]Address, 0, len(d.Services))
 	for _, s := range d.Services {
@@ -116,7 +120,8 @@ func mergeShared(all []Address) []Address {
 	return out
 }
 
-// merge combines the entries of two Services that share an address. If only one entry is announced, merge returns that entry.
+// merge combines the entries of two Services that share an address. If only one entry is announced,
+// merge returns that entry.
 func (a Address) merge(b Address) Address {
 	if !a.Announced() && (b.Announced() || b.Unknown) {
 		return b
@@ -158,7 +163,8 @@ func (a Announcements) Failed() bool {
 	return !slices.ContainsFunc(a.Addresses, func(a Address) bool { return !a.Failed() })
 }
 
-// Who returns all addresses with the nodes that announce them. It also counts the addresses that each node announces.
+// Who returns all addresses with the nodes that announce them. It also counts the addresses that
+// each node announces.
 func (d *Diagnosis) Who() Announcements {
 	out := d.announcements(func(Address) bool { return true })
 	addresses := mergeShared(out.Addresses)

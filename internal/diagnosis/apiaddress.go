@@ -15,7 +15,8 @@ type APIMember struct {
 	Address netip.Addr
 	Node    lb.NodeName
 	Pod     string
-	// Status is nil if the pod did not answer. Failure then has the error, or is empty if the user may not ask the pod.
+	// Status is nil if the pod did not answer. Failure then has the error, or is empty if the user
+	// may not ask the pod.
 	Status  *apiaddress.Status
 	Failure string
 }

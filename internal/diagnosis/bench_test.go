@@ -14,7 +14,8 @@ func BenchmarkOverview(b *testing.B) {
 	}
 }
 
-// Services that fail for the same cause share one Problem, so the overview of a large cluster stays short.
+// Services that fail for the same cause share one Problem, so the overview of a large cluster stays
+// short.
 func TestOverviewIsShort(t *testing.T) {
 	o := diagnosis.New(diagnosistest.Large()).Overview()
 	if o.Services.WithoutAddress != 1000 || len(o.Problems) > 10 {

@@ -10,7 +10,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// AllocationFailed reports whether the controller could not give the Service the address that it needs or requests.
+// AllocationFailed reports whether the controller could not give the Service the address that it
+// needs or requests.
 func (s Service) AllocationFailed() bool {
 	return s.Assigned != nil && lb.Explain(s.Assigned.Reason).Reason == lb.AllocationFailed
 }
@@ -20,16 +21,18 @@ func (s Service) lacksSome() bool {
 	return s.Assigned != nil && lb.Explain(s.Assigned.Reason).Reason == lb.AdditionalAssignFailed && s.Request.AsksForSeveral()
 }
 
-// lacksRequiredFamily reports whether a Service with RequireDualStack has an address of only one family.
+// lacksRequiredFamily reports whether a Service with RequireDualStack has an address of only one
+// family.
 func (s Service) lacksRequiredFamily() bool {
 	return s.Assigned != nil && lb.Explain(s.Assigned.Reason).Reason == lb.AdditionalAssignFailed && s.FamilyPolicy == lb.RequireDualStack
 }
 
-// allocationRemedy returns the remedy for the cause of a failed allocation, or "". A condition has no field for the cause, so there are three
-// sources, the best first:
+// allocationRemedy returns the remedy for the cause of a failed allocation, or "". A condition has
+// no field for the cause, so there are three sources, the best first:
 //
 //  1. The controller's event. Kubernetes deletes it after an hour.
-//  2. The allocator of this package. It needs the whole configuration, and knows nothing about probes that are under way.
+//  2. The allocator of this package. It needs the whole configuration, and knows nothing about
+//     probes that are under way.
 //  3. The wording of the message.
 func (d *Diagnosis) allocationRemedy(s Service) string {
 	if !s.AllocationFailed() && !s.lacksSome() {
@@ -42,8 +45,8 @@ func (d *Diagnosis) allocationRemedy(s Service) string {
 	return ipam.Remedy(cmp.Or(cause, ipam.GuessCause(s.Assigned.Message)))
 }
 
-// failureKey names a failed allocation. The event and the condition have the same message, whatever its wording. Events with other messages are
-// about earlier failures.
+// failureKey names a failed allocation. The event and the condition have the same message, whatever
+// its wording. Events with other messages are about earlier failures.
 type failureKey struct {
 	service types.UID
 	message string

@@ -20,7 +20,8 @@ import (
 type Cluster struct {
 	// Namespace is the namespace of Herald.
 	Namespace string
-	// Installations lists all installations that the user can see. It is empty if nobody has looked for them.
+	// Installations lists all installations that the user can see. It is empty if nobody has looked
+	// for them.
 	Installations []Installation
 	Objects       config.Objects
 	// Ready reports for each node whether it is Ready.
@@ -55,10 +56,12 @@ type Cluster struct {
 	Events        []corev1.Event
 	// Failures are the events with the reason lb.AllocationFailed, as far as the user may read them.
 	Failures []corev1.Event
-	// APIMembers are the pods that provide the address of the API server. Package clusterreader does not set this field.
+	// APIMembers are the pods that provide the address of the API server. Package clusterreader
+	// does not set this field.
 	APIMembers []APIMember
-	// Ignored holds the Services that Herald would ignore after the change that "kubectl herald plan" previews, each with the reason.
-	// Package clusterreader does not set this field.
+	// Ignored holds the Services that Herald would ignore after the change that
+	// "kubectl herald plan" previews, each with the reason. Package clusterreader does not set this
+	// field.
 	Ignored map[lb.ServiceKey]string
 	// ChangedSecrets names the Secrets whose password that change may replace.
 	ChangedSecrets []string
@@ -69,7 +72,8 @@ type Cluster struct {
 // Service is a Service of type LoadBalancer.
 type Service struct {
 	lb.Service
-	// Assigned, Announced and Conflict are the conditions that Herald's controller writes. MetalLB writes none.
+	// Assigned, Announced and Conflict are the conditions that Herald's controller writes. MetalLB
+	// writes none.
 	Assigned, Announced, Conflict *metav1.Condition
 	// Note is what Assigned says besides the addresses, for example why the Service lacks one.
 	Note string

@@ -22,7 +22,8 @@ func whyConflict(s Service) *fault {
 	return nil
 }
 
-// quarantineFor returns the quarantined addresses that a Service requests. For a Service that requests none and has none, it returns those of all pools.
+// quarantineFor returns the quarantined addresses that a Service requests. For a Service that
+// requests none and has none, it returns those of all pools.
 func (d *Diagnosis) quarantineFor(s Service) (out []Quarantined) {
 	for i := range d.Objects.Pools {
 		for _, q := range d.Objects.Pools[i].Status.Quarantined {
@@ -36,7 +37,8 @@ func (d *Diagnosis) quarantineFor(s Service) (out []Quarantined) {
 	return out
 }
 
-// Machine returns the MAC address of the machine that uses a quarantined address, followed by its node if it is one.
+// Machine returns the MAC address of the machine that uses a quarantined address, followed by its
+// node if it is one.
 func Machine(q Quarantined) string {
 	return lb.Conflict{MAC: q.MAC, Node: lb.NodeName(q.Node)}.Machine()
 }

@@ -1,26 +1,31 @@
-// Package diagnosis answers the questions of an operator: whether Herald works, why clients cannot reach a Service, and which node
-// announces an address.
+// Package diagnosis answers the questions of an operator: whether Herald works, why clients cannot
+// reach a Service, and which node announces an address.
 //
-// A [Cluster] holds the objects that the user may read. [New] runs the decision code of the controller and the speakers on
-// these objects. If the controller has already written a reason into a condition, that reason takes precedence over the computed reason.
-// Each question has its own method. The method and its result type are in the same file:
+// A [Cluster] holds the objects that the user may read. [New] runs the decision code of the
+// controller and the speakers on these objects. If the controller has already written a reason into
+// a condition, that reason takes precedence over the computed reason. Each question has its own
+// method. The method and its result type are in the same file:
 //
 //   - Does Herald work? overview.go, with the notes in risks.go.
-//   - Why can clients not reach a Service? why.go. faults.go finds the fault, and causes.go the remedy for a failed allocation.
+//   - Why can clients not reach a Service? why.go. faults.go finds the fault, and causes.go the
+//     remedy for a failed allocation.
 //   - What do the checks of the nodes show? fitness.go.
 //   - Where does the filter for dead pods not work? filter.go.
 //   - Do clients fail? Package outlook decides. verdict.go and ports.go prepare its input.
 //   - May a router still use a dead node? staleroutes.go.
 //   - Why may a pool not work? poolwarnings.go.
 //   - Which node announces an address? addresses.go.
-//   - What has failed over? moves.go, losses.go, podremovals.go and filterings.go. They read the facts of events, never their wording.
+//   - What has failed over? moves.go, losses.go, podremovals.go and filterings.go. They read the
+//     facts of events, never their wording.
 //   - In which namespace is Herald, and which pods are its own? installations.go.
-//   - Why is one of these pods missing, or not Ready? workloads.go and pods.go quote what Kubernetes has recorded.
+//   - Why is one of these pods missing, or not Ready? workloads.go and pods.go quote what
+//     Kubernetes has recorded.
 //
 // Three packages build on a Diagnosis: doctor checks the installation, prediction says what a change
 // would do, and proposal finds pools that fit. topics.go has the problems and notes that they share.
 //
-// The package is pure. Package clusterreader fills a Cluster, and cmd/kubectl-herald and package statuspage show the answers.
+// The package is pure. Package clusterreader fills a Cluster, and cmd/kubectl-herald and package
+// statuspage show the answers.
 package diagnosis
 
 import (
@@ -38,11 +43,13 @@ import (
 // only read its fields. It is not safe for concurrent use.
 type Diagnosis struct {
 	Cluster
-	// complete means that the user may read the whole configuration. Otherwise, Herald's real decisions may differ from the computed ones.
+	// complete means that the user may read the whole configuration. Otherwise, Herald's real
+	// decisions may differ from the computed ones.
 	complete bool
 	// problems lists the errors in the configuration, sorted by object.
 	problems []lb.Problem
-	// View is the input of the speakers' decisions. Planner explains decisions about all nodes. For the decisions of one node, use PlannerOf.
+	// View is the input of the speakers' decisions. Planner explains decisions about all nodes. For
+	// the decisions of one node, use PlannerOf.
 	View    plan.View
 	Planner *plan.Planner
 	// allocator makes the same decisions as the controller.
@@ -124,7 +131,8 @@ func (c Cluster) restoredAllocator(configuration lb.Config) *ipam.Allocator {
 	return allocator
 }
 
-// readySpeakers returns the Ready nodes with a Ready speaker, sorted. It returns nil if the user cannot read Pods.
+// readySpeakers returns the Ready nodes with a Ready speaker, sorted. It returns nil if the user
+// cannot read Pods.
 func readySpeakers(c Cluster) []lb.NodeName {
 	if c.Lacks("Pod") {
 		return nil

@@ -8,8 +8,9 @@ import (
 	"github.com/herald-lb/herald/internal/outlook"
 )
 
-// DrainTime returns how long a node can still serve open connections after other nodes have taken over its addresses. If the node is already excluded,
-// or the events cannot be read, DrainTime assumes that the node served all Services until now.
+// DrainTime returns how long a node can still serve open connections after other nodes have taken
+// over its addresses. If the node is already excluded, or the events cannot be read, DrainTime
+// assumes that the node served all Services until now.
 func (d *Diagnosis) DrainTime(node lb.NodeName, now time.Time) time.Duration {
 	uncertain := d.Lacks("Event") || slices.ContainsFunc(d.View.Nodes, func(n lb.Node) bool { return n.Name == node && d.View.Excludes(n) })
 	lost := map[string]time.Time{} // for each Service, the last time that it moved away from the node

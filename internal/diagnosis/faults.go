@@ -131,7 +131,8 @@ func (d *Diagnosis) remedyFor(s Service, reason lb.Reason) string {
 	return ""
 }
 
-// isOnlyForBGP reports whether no L2Advertisement selects a pool of the Service, so that no interface can be at fault.
+// isOnlyForBGP reports whether no L2Advertisement selects a pool of the Service, so that no
+// interface can be at fault.
 func (d *Diagnosis) isOnlyForBGP(s Service) bool {
 	return d.complete && !slices.ContainsFunc(s.Addresses, func(a netip.Addr) bool {
 		layer2, _ := AdvertisementsOf(d.View.PoolOf(s.Service, a), d.View.Config)
@@ -194,8 +195,9 @@ func (d *Diagnosis) whyOtherAddress(s Service) *fault {
 // maxCauses limits the number of Problems with the same effect and reason.
 const maxCauses = 8
 
-// serviceProblems returns one Problem for each group of Services with the same effect and cause. A cause is the message of a fault. If a reason has
-// more than maxCauses causes, the rarest causes are merged into one Problem.
+// serviceProblems returns one Problem for each group of Services with the same effect and cause. A
+// cause is the message of a fault. If a reason has more than maxCauses causes, the rarest causes
+// are merged into one Problem.
 func serviceProblems(faults []fault) []Problem {
 	slices.SortStableFunc(faults, func(a, b fault) int {
 		return cmp.Or(cmp.Compare(a.effect, b.effect), cmp.Compare(a.reason, b.reason), a.service.Compare(b.service))

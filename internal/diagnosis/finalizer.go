@@ -2,11 +2,13 @@ package diagnosis
 
 import "fmt"
 
-// CleanupFinalizer is the finalizer that the service controller of a cloud provider adds to Services, also that of ServiceLB in k3s. If that
-// controller is turned off, nothing removes it. Herald leaves it alone, because it cannot know that the controller will not return.
+// CleanupFinalizer is the finalizer that the service controller of a cloud provider adds to
+// Services, also that of ServiceLB in k3s. If that controller is turned off, nothing removes it.
+// Herald leaves it alone, because it cannot know that the controller will not return.
 const CleanupFinalizer = "service.kubernetes.io/load-balancer-cleanup"
 
-// whyNotDeleted returns a fault if the finalizer of another load balancer holds up the deletion of a Service.
+// whyNotDeleted returns a fault if the finalizer of another load balancer holds up the deletion of
+// a Service.
 func whyNotDeleted(s Service) *fault {
 	if !s.AwaitsCleanup {
 		return nil

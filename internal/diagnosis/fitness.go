@@ -11,7 +11,8 @@ import (
 	"github.com/herald-lb/herald/internal/outlook"
 )
 
-// survey returns what the reports show now. It has no history, so it knows of no change of a Service. The controller's conditions add that.
+// survey returns what the reports show now. It has no history, so it knows of no change of a
+// Service. The controller's conditions add that.
 func (c Cluster) survey() outlook.Survey {
 	in := outlook.Input{Nodes: c.Objects.Nodes, Ready: c.Ready, Reports: c.States, Dead: map[lb.NodeName]bool{}}
 	if c.Lacks("Node") { // then every report counts
@@ -78,7 +79,8 @@ func (d *Diagnosis) surveyedNodes() (out []lb.NodeName) {
 	return lb.SortedSet(out)
 }
 
-// nodeFindings returns dead nodes and failed checks as problems. The other findings are notes: if they fail clients, the Service has the problem.
+// nodeFindings returns dead nodes and failed checks as problems. The other findings are notes: if
+// they fail clients, the Service has the problem.
 func (d *Diagnosis) nodeFindings() (problems, notes []Problem) {
 	failed := map[lb.Reason]bool{lb.NodeDead: true, lb.PodNetworkFailed: d.Survey.Known.MissRoutes()}
 	for _, n := range d.Survey.Known {
@@ -152,7 +154,8 @@ func (d *Diagnosis) notesFor(addresses []Address) (out []Problem) {
 	return out
 }
 
-// describeFindings returns what may make the routes of a node the last choice, as the end of a sentence.
+// describeFindings returns what may make the routes of a node the last choice, as the end of a
+// sentence.
 func (d *Diagnosis) describeFindings(node lb.NodeName) (text string) {
 	for _, f := range d.Survey.Known.Findings(node) {
 		text += "; " + f.Text

@@ -9,7 +9,8 @@ import (
 // LacksGossip reports whether gossip is off in some speaker.
 func (c Cluster) LacksGossip() bool { return slices.ContainsFunc(c.PodsOf(Speaker), lacksGossip) }
 
-// lacksGossip reports whether the settings of a speaker pod turn gossip off. It is false if the pod does not show all its settings.
+// lacksGossip reports whether the settings of a speaker pod turn gossip off. It is false if the pod
+// does not show all its settings.
 func lacksGossip(pod *corev1.Pod) bool {
 	for _, c := range pod.Spec.Containers {
 		isSet := func(flag, variable string) bool {

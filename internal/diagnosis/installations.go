@@ -14,7 +14,8 @@ const DefaultNamespace = "metallb-system"
 // Installation is Herald, or MetalLB, in one namespace.
 type Installation struct {
 	Namespace string
-	// Class is the loadBalancerClass of the Services that it handles. Selector finds its pods. Both are empty if no pod is known.
+	// Class is the loadBalancerClass of the Services that it handles. Selector finds its pods. Both
+	// are empty if no pod is known.
 	Class, Selector string
 }
 
@@ -29,8 +30,9 @@ func Installations(pods []corev1.Pod) (out []Installation) {
 	return out
 }
 
-// componentOf returns "controller" or "speaker" for a pod of Herald or MetalLB, and "" for all other pods. The chart and the manifests use
-// different labels, and other programs, such as ingress controllers, use the same ones. The chart's users can choose the name, but not the variables.
+// componentOf returns "controller" or "speaker" for a pod of Herald or MetalLB, and "" for all
+// other pods. The chart and the manifests use different labels, and other programs, such as ingress
+// controllers, use the same ones. The chart's users can choose the name, but not the variables.
 func componentOf(pod *corev1.Pod) string {
 	component := labelledComponent(pod)
 	if component == "" {
@@ -48,7 +50,8 @@ func componentOf(pod *corev1.Pod) string {
 	return ""
 }
 
-// labelledComponent tries both labels, because a kustomization may use the other one for its own purposes.
+// labelledComponent tries both labels, because a kustomization may use the other one for its own
+// purposes.
 func labelledComponent(pod *corev1.Pod) string {
 	for _, label := range []string{"app.kubernetes.io/component", "component"} {
 		if value := pod.Labels[label]; value == Controller || value == Speaker {
@@ -68,8 +71,9 @@ func selectorOf(pod *corev1.Pod) string {
 	return "component in (controller,speaker)"
 }
 
-// ChooseNamespace returns the namespace of the installation that a user most likely means: that in the user's namespace, that in the default
-// namespace, or that for Services without a class. Without an installation, it returns the default namespace.
+// ChooseNamespace returns the namespace of the installation that a user most likely means: that in
+// the user's namespace, that in the default namespace, or that for Services without a class.
+// Without an installation, it returns the default namespace.
 func ChooseNamespace(all []Installation, user string) string {
 	for _, matches := range []func(Installation) bool{
 		func(i Installation) bool { return i.Namespace == user },

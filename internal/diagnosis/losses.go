@@ -20,7 +20,8 @@ type SessionLoss struct {
 	Outage *metav1.Duration `json:"outage,omitempty"`
 }
 
-// sessionLosses returns the sessions that went down, the newest first. It finds only losses whose events still exist.
+// sessionLosses returns the sessions that went down, the newest first. It finds only losses whose
+// events still exist.
 func (d *Diagnosis) sessionLosses() []SessionLoss {
 	out := []SessionLoss{}
 	down := map[nodePeer]SessionLoss{}
@@ -55,8 +56,8 @@ func (d *Diagnosis) sessionLosses() []SessionLoss {
 // NodeNotReadyEvent is the reason of the event that Kubernetes records when a node becomes NotReady.
 const NodeNotReadyEvent = "NodeNotReady"
 
-// lostWithNodes returns a loss for each session of a node that became NotReady, unless that loss is already recorded. If a node loses power, its
-// speaker cannot record the loss.
+// lostWithNodes returns a loss for each session of a node that became NotReady, unless that loss is
+// already recorded. If a node loses power, its speaker cannot record the loss.
 func lostWithNodes(c Cluster, recorded []SessionLoss) (out []SessionLoss) {
 	for i := range c.Events {
 		node := lb.NodeName(c.Events[i].InvolvedObject.Name)

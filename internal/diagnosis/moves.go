@@ -14,8 +14,9 @@ import (
 	"github.com/herald-lb/herald/internal/report/event"
 )
 
-// Moves lists the moves of addresses between nodes, the BGP sessions that went down, and the pods that were taken out or filtered. All lists come from events.
-// Kubernetes usually keeps events for one hour.
+// Moves lists the moves of addresses between nodes, the BGP sessions that went down, and the pods
+// that were taken out or filtered. All lists come from events. Kubernetes usually keeps events for
+// one hour.
 type Moves struct {
 	Verdict    string        `json:"verdict"`
 	Moves      []Move        `json:"moves"`
@@ -33,11 +34,13 @@ type Move struct {
 	Addresses []netip.Addr `json:"addresses,omitempty"`
 	From      lb.NodeName  `json:"from"`
 	To        lb.NodeName  `json:"to"`
-	// Reason says why the previous node (From) lost the Service. It is empty if that node was still a candidate, and always empty with MetalLB.
+	// Reason says why the previous node (From) lost the Service. It is empty if that node was still
+	// a candidate, and always empty with MetalLB.
 	Reason string `json:"reason,omitempty"`
 	// Outage says how long no node answered. It is nil if the speaker did not measure the outage.
 	Outage *metav1.Duration `json:"outage,omitempty"`
-	// Why holds the reason that the previous node cannot announce the Service now. It is empty if that node can announce the Service.
+	// Why holds the reason that the previous node cannot announce the Service now. It is empty if
+	// that node can announce the Service.
 	Why string `json:"why,omitempty"`
 }
 
@@ -93,8 +96,8 @@ func (d *Diagnosis) Moves() Moves {
 	return out
 }
 
-// movesIn returns the moves that speakers recorded in takeover events. It derives further moves from announcement events,
-// because MetalLB records no takeovers.
+// movesIn returns the moves that speakers recorded in takeover events. It derives further moves
+// from announcement events, because MetalLB records no takeovers.
 func movesIn(events []corev1.Event) []Move {
 	announced, recorded := map[string][]Move{}, map[string][]Move{}
 	for i := range events {
@@ -130,7 +133,8 @@ func movesIn(events []corev1.Event) []Move {
 	return out
 }
 
-// timesOf returns the times of the first and the last occurrence of an event. Kubernetes merges equal events into one object, and keeps only these two times.
+// timesOf returns the times of the first and the last occurrence of an event. Kubernetes merges
+// equal events into one object, and keeps only these two times.
 func timesOf(e *corev1.Event) []metav1.Time {
 	if e.Count > 1 && !e.FirstTimestamp.IsZero() {
 		return []metav1.Time{e.FirstTimestamp, lastSeen(e)}
@@ -138,7 +142,8 @@ func timesOf(e *corev1.Event) []metav1.Time {
 	return []metav1.Time{lastSeen(e)}
 }
 
-// addRecorded adds a move. After a failure, each address of a Service has its own event. addRecorded merges these events and keeps the longest outage.
+// addRecorded adds a move. After a failure, each address of a Service has its own event.
+// addRecorded merges these events and keeps the longest outage.
 func addRecorded(moves []Move, m Move) []Move {
 	i := slices.IndexFunc(moves, func(o Move) bool { return m.isSame(o) && m.From == o.From })
 	if i < 0 {
@@ -151,7 +156,8 @@ func addRecorded(moves []Move, m Move) []Move {
 	return moves
 }
 
-// sameMove is how far apart two events can be and still count as the same move. Event timestamps have only whole seconds.
+// sameMove is how far apart two events can be and still count as the same move. Event timestamps
+// have only whole seconds.
 const sameMove = 2 * time.Second
 
 func (m Move) isSame(o Move) bool {

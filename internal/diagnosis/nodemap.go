@@ -10,29 +10,34 @@ import (
 
 // NodeMap shows what each node does in each network and for each BGPPeer.
 type NodeMap struct {
-	// Networks lists the networks in which speakers can announce addresses. An invalid prefix stands for all addresses outside these networks.
+	// Networks lists the networks in which speakers can announce addresses. An invalid prefix
+	// stands for all addresses outside these networks.
 	Networks []netip.Prefix
 	// Totals holds, for each entry of Networks, the sum of NodeState.Layer2 over all nodes.
 	Totals []int
 	Peers  []lb.PeerName
 	// Nodes is empty if the user may not read Nodes.
 	Nodes []NodeState
-	// Layer2Unknown, BGPUnknown and SessionsUnknown mean that the user may not read ServiceL2Status, ServiceBGPStatus or BGPSessionState, respectively.
+	// Layer2Unknown, BGPUnknown and SessionsUnknown mean that the user may not read
+	// ServiceL2Status, ServiceBGPStatus or BGPSessionState, respectively.
 	Layer2Unknown, BGPUnknown, SessionsUnknown bool
 }
 
 // NodeState describes the announcements and BGP sessions of a node.
 type NodeState struct {
 	NodeSummary
-	// Layer2 holds, for each entry of NodeMap.Networks, the number of addresses that the node answers for.
+	// Layer2 holds, for each entry of NodeMap.Networks, the number of addresses that the node
+	// answers for.
 	Layer2 []int
 	// BGP counts the addresses that the node advertises.
 	BGP int
-	// Sessions are in the order of NodeMap.Peers. A session is nil if the peer does not select the node. Of several, one with a problem is shown.
+	// Sessions are in the order of NodeMap.Peers. A session is nil if the peer does not select the
+	// node. Of several, one with a problem is shown.
 	Sessions []*Session
 }
 
-// IsIn reports whether the node is connected to a network. It returns Unknown if the speaker does not report its networks.
+// IsIn reports whether the node is connected to a network. It returns Unknown if the speaker does
+// not report its networks.
 func (n NodeSummary) IsIn(network netip.Prefix) Health {
 	switch {
 	case n.Networks == nil:
@@ -87,8 +92,8 @@ func (d *Diagnosis) NodeMap() NodeMap {
 	return out
 }
 
-// networksIn returns the networks that speakers report. It adds an invalid prefix if there is no network, or if a node answers
-// for an address outside all networks.
+// networksIn returns the networks that speakers report. It adds an invalid prefix if there is no
+// network, or if a node answers for an address outside all networks.
 func networksIn(reports map[lb.NodeName]plan.Report, addresses []Address) []netip.Prefix {
 	var out []netip.Prefix
 	for _, report := range reports {
@@ -106,8 +111,9 @@ func networksIn(reports map[lb.NodeName]plan.Report, addresses []Address) []neti
 	return out
 }
 
-// networkOf returns the index of the smallest network that contains the address. If no network contains the address, networkOf returns the index
-// of the invalid prefix, or -1 if the list has no invalid prefix.
+// networkOf returns the index of the smallest network that contains the address. If no network
+// contains the address, networkOf returns the index of the invalid prefix, or -1 if the list has no
+// invalid prefix.
 func networkOf(networks []netip.Prefix, a netip.Addr) int {
 	found := -1
 	for i, n := range networks {

@@ -30,11 +30,13 @@ type NodeSummary struct {
 	Version string `json:"version,omitempty"`
 	// OtherSpeakers says whether the speaker reaches all other speakers.
 	OtherSpeakers string `json:"otherSpeakers"`
-	// PauseTolerance is how long the other nodes wait for this node while it is silent. PauseToleranceOrigin says where that time comes from.
-	// Both are empty if the speaker does not report them.
+	// PauseTolerance is how long the other nodes wait for this node while it is silent.
+	// PauseToleranceOrigin says where that time comes from. Both are empty if the speaker does not
+	// report them.
 	PauseTolerance       string `json:"pauseTolerance,omitempty"`
 	PauseToleranceOrigin string `json:"pauseToleranceOrigin,omitempty"`
-	// Networks lists the networks in which the node can announce addresses. It is nil if the speaker does not report them.
+	// Networks lists the networks in which the node can announce addresses. It is nil if the
+	// speaker does not report them.
 	Networks []lb.Network `json:"networks"`
 }
 

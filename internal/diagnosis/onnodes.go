@@ -34,7 +34,8 @@ func (c Cluster) portsIn(pool lb.PoolName) (out []PortUse) {
 	return out
 }
 
-// found says where a pool gets its addresses from. If the user cannot read what that depends on, the condition of the pool tells.
+// found says where a pool gets its addresses from. If the user cannot read what that depends on,
+// the condition of the pool tells.
 func (d *Diagnosis) found(pool lb.Pool) config.Found {
 	if !d.Lacks("Node", "ConfigurationState") {
 		return d.Objects.Find(pool)

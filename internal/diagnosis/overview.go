@@ -96,7 +96,8 @@ func (o Overview) verdict(doubtsPool bool, risks []Risk) string {
 	return `No problem found. All Services are announced; "kubectl herald test --all" tries to connect.`
 }
 
-// configProblems reports invalid objects, a cluster without pools, and pools that no advertisement selects.
+// configProblems reports invalid objects, a cluster without pools, and pools that no advertisement
+// selects.
 func (d *Diagnosis) configProblems() []Problem {
 	if !d.complete {
 		return nil
@@ -131,7 +132,8 @@ func (d *Diagnosis) LacksAdvertisement(p lb.Pool) bool {
 	return len(layer2)+len(bgp) == 0 && !slices.ContainsFunc(d.View.Config.UnusedAdvertisements, selectsPool)
 }
 
-// refusedPeers returns the BGPPeers that only the speakers find invalid, because only they can read Secrets.
+// refusedPeers returns the BGPPeers that only the speakers find invalid, because only they can read
+// Secrets.
 func (d *Diagnosis) refusedPeers() (out []Problem) {
 	named := map[string]bool{}
 	for _, p := range d.problems {

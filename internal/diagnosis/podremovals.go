@@ -15,10 +15,12 @@ type PodRemoval struct {
 	Time    metav1.Time `json:"time"`
 	Service string      `json:"service"`
 	Node    lb.NodeName `json:"node"`
-	// Witnesses names the nodes that reported the dead node, and Pods the pods. Long lists are shortened.
+	// Witnesses names the nodes that reported the dead node, and Pods the pods. Long lists are
+	// shortened.
 	Witnesses string `json:"witnesses"`
 	Pods      string `json:"pods"`
-	// After is the time since the last answer of the node, without the time for which the reports were under way.
+	// After is the time since the last answer of the node, without the time for which the reports
+	// were under way.
 	After metav1.Duration `json:"after"`
 }
 

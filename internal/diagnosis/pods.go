@@ -75,21 +75,23 @@ func (c Cluster) PodOf(component string) *corev1.Pod {
 	return nil
 }
 
-// ProtectsAPIAddress reports whether the controller needs to watch the pods that provide the address of the API server.
+// ProtectsAPIAddress reports whether the controller needs to watch the pods that provide the
+// address of the API server.
 func (c Cluster) ProtectsAPIAddress() bool {
 	protects, err := strconv.ParseBool(flagOf(c.PodsOf(Controller), "protect-api-server-address"))
 	return protects || err != nil
 }
 
-// LoadBalancerClass returns the class of the Services that the controller handles, or "" if it handles Services without a class. The result "known"
-// is false if no controller pod was found.
+// LoadBalancerClass returns the class of the Services that the controller handles, or "" if it
+// handles Services without a class. The result "known" is false if no controller pod was found.
 func (c Cluster) LoadBalancerClass() (class string, known bool) {
 	pods := c.PodsOf(Controller)
 	return flagOf(pods, "lb-class"), len(pods) > 0
 }
 
-// IgnoresExcludeLabel reports whether speakers also announce from nodes with the exclude label. It goes by their reports, as the controller does.
-// For speakers that report nothing, it reads the arguments of their pods.
+// IgnoresExcludeLabel reports whether speakers also announce from nodes with the exclude label. It
+// goes by their reports, as the controller does. For speakers that report nothing, it reads the
+// arguments of their pods.
 func (c Cluster) IgnoresExcludeLabel() bool {
 	if c.Objects.KnowsSpeakerSettings() {
 		return c.Objects.Roster().IgnoreExcludeLabel
@@ -103,7 +105,8 @@ func (c Cluster) IgnoresExcludeLabel() bool {
 	return ignores || !hasValue
 }
 
-// flagOf returns the value of a flag of these Pods, or "". The value may follow the name after "=", or as the next argument.
+// flagOf returns the value of a flag of these Pods, or "". The value may follow the name after "=",
+// or as the next argument.
 func flagOf(pods []*corev1.Pod, name string) string {
 	args := argsFrom(pods, name)
 	if len(args) == 0 {
@@ -116,7 +119,8 @@ func flagOf(pods []*corev1.Pod, name string) string {
 	return value
 }
 
-// argsFrom finds the first container that has the given flag, and returns that flag and all later arguments. It returns nil if no container has the flag.
+// argsFrom finds the first container that has the given flag, and returns that flag and all later
+// arguments. It returns nil if no container has the flag.
 func argsFrom(pods []*corev1.Pod, name string) []string {
 	for _, pod := range pods {
 		for _, container := range pod.Spec.Containers {
@@ -130,8 +134,8 @@ func argsFrom(pods []*corev1.Pod, name string) []string {
 	return nil
 }
 
-// DurationFlag returns the value of a component's flag, or byDefault if the flag is missing or invalid. It returns 0 for MetalLB,
-// which has neither a drain time nor a reuse delay.
+// DurationFlag returns the value of a component's flag, or byDefault if the flag is missing or
+// invalid. It returns 0 for MetalLB, which has neither a drain time nor a reuse delay.
 func (c Cluster) DurationFlag(component, name string, byDefault time.Duration) time.Duration {
 	if c.RunsMetalLB() {
 		return 0

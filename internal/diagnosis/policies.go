@@ -30,7 +30,8 @@ func (p Policies) Notes() []Problem {
 	}}
 }
 
-// Problems names the missing guards. The controller knows its own, so users see these even if they may send no dry runs.
+// Problems names the missing guards. The controller knows its own, so users see these even if they
+// may send no dry runs.
 func (p Policies) Problems(c Cluster) (out []Problem) {
 	if c.RunsMetalLB() || p.WithoutRBAC && len(c.MissingGuards) == 0 {
 		return nil

@@ -29,22 +29,26 @@ type Pool struct {
 	// The numbers of free addresses that are reserved for recently deleted Services.
 	ReservedIPv4 int64 `json:"reservedIPv4,omitempty"`
 	ReservedIPv6 int64 `json:"reservedIPv6,omitempty"`
-	// QuarantinedAddresses is the number of addresses that other machines use. Quarantined may list only some of them.
+	// QuarantinedAddresses is the number of addresses that other machines use. Quarantined may list
+	// only some of them.
 	QuarantinedAddresses int64         `json:"quarantinedAddresses,omitempty"`
 	Quarantined          []Quarantined `json:"quarantined,omitempty"`
 	// Source says where the addresses of a pool with nodeAddresses or followNetwork come from.
 	Source string `json:"source,omitempty"`
-	// OnNodes means that the pool has nodeAddresses, and needs no advertisement. Ports lists the ports of its Services.
+	// OnNodes means that the pool has nodeAddresses, and needs no advertisement. Ports lists the
+	// ports of its Services.
 	OnNodes bool      `json:"onNodes,omitempty"`
 	Ports   []PortUse `json:"ports,omitempty"`
 	// External means that another program announces the pool, so that it needs no advertisement.
 	External bool `json:"announcedExternally,omitempty"`
 	// For describes which Services may use the pool.
 	For string `json:"for,omitempty"`
-	// Advertisements lists the advertisements that select the pool. AdvertisementsUnknown means that some advertisements could not be read.
+	// Advertisements lists the advertisements that select the pool. AdvertisementsUnknown means
+	// that some advertisements could not be read.
 	Advertisements        []string `json:"advertisements,omitempty"`
 	AdvertisementsUnknown bool     `json:"advertisementsUnknown,omitempty"`
-	// Invalid explains why the pool is not used, or why its last valid version is used instead of the current one.
+	// Invalid explains why the pool is not used, or why its last valid version is used instead of
+	// the current one.
 	Invalid string `json:"invalid,omitempty"`
 }
 
@@ -73,7 +77,8 @@ func (p Pool) hasFree() bool {
 	return max(p.AvailableIPv4, p.AvailableIPv6) > 0 && len(p.FullFamilies()) == 0
 }
 
-// IPAddressPools returns the pools in the order in which the controller tries them, followed by the invalid pools.
+// IPAddressPools returns the pools in the order in which the controller tries them, followed by the
+// invalid pools.
 func (d *Diagnosis) IPAddressPools() Pools {
 	out := Pools{Pools: []Pool{}, Unreadable: d.Unreadable}
 	usage := d.allocator.Usage()
@@ -121,7 +126,8 @@ func (d *Diagnosis) IPAddressPools() Pools {
 	return out
 }
 
-// NamedPools is like IPAddressPools, for the pools with the given names. It returns false if none of them exists.
+// NamedPools is like IPAddressPools, for the pools with the given names. It returns false if none
+// of them exists.
 func (d *Diagnosis) NamedPools(names []lb.PoolName) (_ Pools, exists bool) {
 	out := d.IPAddressPools()
 	out.Pools = slices.DeleteFunc(out.Pools, func(p Pool) bool { return !slices.Contains(names, p.Name) })

@@ -7,7 +7,8 @@ import (
 	"github.com/herald-lb/herald/internal/config"
 )
 
-// PoolWarnings returns why valid pools may not work. It returns nothing if the user may not read the whole configuration.
+// PoolWarnings returns why valid pools may not work. It returns nothing if the user may not read
+// the whole configuration.
 func (d *Diagnosis) PoolWarnings() []config.PoolWarning {
 	if !d.complete {
 		return nil
@@ -15,7 +16,8 @@ func (d *Diagnosis) PoolWarnings() []config.PoolWarning {
 	return d.Objects.CheckPools(d.View.Config)
 }
 
-// splitWarnings returns the certain warnings as problems. The others are notes: the user may know of a route that Herald cannot see.
+// splitWarnings returns the certain warnings as problems. The others are notes: the user may know
+// of a route that Herald cannot see.
 func splitWarnings(warnings []config.PoolWarning) (problems, notes []Problem) {
 	for _, w := range warnings {
 		p := Problem{Message: w.Message, Remedy: w.Remedy}
@@ -28,7 +30,8 @@ func splitWarnings(warnings []config.PoolWarning) (problems, notes []Problem) {
 	return problems, notes
 }
 
-// poolWarningsFor returns the warnings about the addresses and the pool of a Service. Without an address, all pools that it may get count.
+// poolWarningsFor returns the warnings about the addresses and the pool of a Service. Without an
+// address, all pools that it may get count.
 func (d *Diagnosis) poolWarningsFor(s Service) []config.PoolWarning {
 	pool := cmp.Or(s.Pool, s.Request.Pool)
 	return slices.DeleteFunc(d.PoolWarnings(), func(w config.PoolWarning) bool {

@@ -29,7 +29,8 @@ func NewProblem(reason, message, command string) Problem {
 	return Problem{Message: message, Reason: reason, Remedy: info.Remedy, Command: command}
 }
 
-// groupBy puts the elements with the same key into one group. The groups are in order of first appearance.
+// groupBy puts the elements with the same key into one group. The groups are in order of first
+// appearance.
 func groupBy[T any, K comparable](all []T, key func(T) K) [][]T {
 	var out [][]T
 	index := map[K]int{}
@@ -44,7 +45,8 @@ func groupBy[T any, K comparable](all []T, key func(T) K) [][]T {
 	return out
 }
 
-// FirstOf describes the first of several objects with the same problem, and counts the rest: "node2: no answer (and 3 more)".
+// FirstOf describes the first of several objects with the same problem, and counts the rest:
+// "node2: no answer (and 3 more)".
 func FirstOf(first string, count int) string {
 	if count > 1 {
 		return fmt.Sprintf("%s (and %d more)", first, count-1)

@@ -9,8 +9,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// replyHints returns a hint for each pool whose clients arrive on a link that no default route uses. The replies to clients in other networks
-// leave on another link, and a router that checks sources drops them. Herald sees neither that check nor policy routing, so this is not a problem.
+// replyHints returns a hint for each pool whose clients arrive on a link that no default route
+// uses. The replies to clients in other networks leave on another link, and a router that checks
+// sources drops them. Herald sees neither that check nor policy routing, so this is not a problem.
 func (d *Diagnosis) replyHints() (out []Problem) {
 	for _, pool := range d.View.Config.Pools {
 		var addresses []netip.Addr
@@ -56,7 +57,8 @@ func (d *Diagnosis) replyHint(pool lb.PoolName, addresses ...netip.Addr) []Probl
 	}}
 }
 
-// arrivalLinks returns the links on which a node gets the packets for an address of a pool. It leaves out those that it cannot name.
+// arrivalLinks returns the links on which a node gets the packets for an address of a pool. It
+// leaves out those that it cannot name.
 func (d *Diagnosis) arrivalLinks(node lb.NodeName, pool lb.PoolName, a netip.Addr) (links []string) {
 	c := d.View.Config
 	for _, ad := range c.L2Advertisements {
@@ -83,8 +85,8 @@ func (d *Diagnosis) arrivalLinks(node lb.NodeName, pool lb.PoolName, a netip.Add
 	return links
 }
 
-// defaultLinks returns the links of a node's default routes for the IP family of an address. The reports do not name the link of a link-local
-// gateway, so this assumes that of the other gateways.
+// defaultLinks returns the links of a node's default routes for the IP family of an address. The
+// reports do not name the link of a link-local gateway, so this assumes that of the other gateways.
 func (d *Diagnosis) defaultLinks(node lb.NodeName, a netip.Addr) (links []string) {
 	gateways := d.States[node].Gateways
 	hasLinkLocal := a.Is6() && slices.ContainsFunc(gateways, lb.IsLinkLocalIPv6)

@@ -26,7 +26,8 @@ func eventWith(reason lb.Reason, message string, facts event.Facts) corev1.Event
 	}
 }
 
-// withFailure returns a cluster whose only Service requests a pool that does not exist. Its condition has the given message.
+// withFailure returns a cluster whose only Service requests a pool that does not exist. Its
+// condition has the given message.
 func withFailure(message string) diagnosis.Cluster {
 	c := diagnosis.Cluster{Namespace: "metallb-system"}
 	c.Objects.Pools = []v1beta1.IPAddressPool{{

@@ -68,7 +68,8 @@ func (d *Diagnosis) bfdNotes() []Problem {
 	}}
 }
 
-// fullPoolNotes leaves out the pools without autoAssign: they often have exactly the addresses that their Services request.
+// fullPoolNotes leaves out the pools without autoAssign: they often have exactly the addresses that
+// their Services request.
 func (d *Diagnosis) fullPoolNotes() (out []Problem) {
 	if !d.complete {
 		return nil
@@ -122,7 +123,8 @@ func (d *Diagnosis) danglingNotes(kinds ...string) (out []Problem) {
 	return out
 }
 
-// assignmentNotes returns what the controller has added to the condition AddressAssigned of a Service without a fault.
+// assignmentNotes returns what the controller has added to the condition AddressAssigned of a
+// Service without a fault.
 func assignmentNotes(s Service) []Problem {
 	if s.Note == "" {
 		return nil

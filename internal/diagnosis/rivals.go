@@ -22,7 +22,8 @@ func whyContested(s Service) *fault {
 	}
 }
 
-// rivalNotes returns the signs that further nodes answer for these addresses. The status of a Service names only one of them.
+// rivalNotes returns the signs that further nodes answer for these addresses. The status of a
+// Service names only one of them.
 func (d *Diagnosis) rivalNotes(addresses []Address) []Problem {
 	if !slices.ContainsFunc(addresses, func(a Address) bool { return a.Layer2 != "" }) {
 		return nil

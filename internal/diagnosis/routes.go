@@ -16,10 +16,12 @@ import (
 type Route struct {
 	Peer   lb.PeerName `json:"peer"`
 	Prefix string      `json:"prefix"`
-	// Attributes lists the attributes that differ from the defaults, such as "localPref 200, community 64512:1".
+	// Attributes lists the attributes that differ from the defaults, such as "localPref 200,
+	// community 64512:1".
 	Attributes string        `json:"attributes,omitempty"`
 	Nodes      []lb.NodeName `json:"nodes"`
-	// NotSentBy lists the nodes that should advertise the route, but whose session with the router is down or does not carry the route's IP family.
+	// NotSentBy lists the nodes that should advertise the route, but whose session with the router
+	// is down or does not carry the route's IP family.
 	NotSentBy []lb.NodeName `json:"notSentBy,omitempty"`
 }
 
@@ -30,7 +32,8 @@ type Routes struct {
 	Unreadable []Unreadable `json:"unreadable,omitempty"`
 }
 
-// Routes returns the routes that the speakers compute from the configuration, sorted by peer and prefix.
+// Routes returns the routes that the speakers compute from the configuration, sorted by peer and
+// prefix.
 func (d *Diagnosis) Routes() Routes {
 	out := Routes{Unreadable: d.Unreadable}
 	out.Routes, _ = ComputeRoutes(d.View, d.WithEndpoints())
@@ -57,7 +60,8 @@ func (d *Diagnosis) Routes() Routes {
 	return out
 }
 
-// removeUnsent moves nodes whose session is down from Nodes to NotSentBy. It returns the number of routes that at least one node sends.
+// removeUnsent moves nodes whose session is down from Nodes to NotSentBy. It returns the number of
+// routes that at least one node sends.
 func removeUnsent(routes []Route, sessions outlook.Sessions, unknown map[nodePeer]bool) (sent int) {
 	for i, r := range routes {
 		family := "IPv4"

@@ -17,7 +17,8 @@ func NodeRows(nodes []NodeVerdict) [][]string {
 	return MergeRows(rows)
 }
 
-// MergeRows merges rows that differ only in their first cell (the node name). This keeps tables short in a cluster with hundreds of nodes.
+// MergeRows merges rows that differ only in their first cell (the node name). This keeps tables
+// short in a cluster with hundreds of nodes.
 func MergeRows(rows [][]string) [][]string {
 	var out [][]string
 	for _, same := range groupBy(rows, func(row []string) string { return strings.Join(row[1:], "\n") }) {
@@ -30,7 +31,8 @@ func MergeRows(rows [][]string) [][]string {
 	return out
 }
 
-// InUse returns how many addresses are in use, such as "3 of 51", or "" for a pool without addresses of the family.
+// InUse returns how many addresses are in use, such as "3 of 51", or "" for a pool without
+// addresses of the family.
 func InUse(assigned, available int64) string {
 	switch {
 	case assigned == 0 && available == 0:

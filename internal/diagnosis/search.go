@@ -15,8 +15,9 @@ type ServiceState struct {
 	Problem   *Problem
 }
 
-// Search returns the Services whose name or address contains the given text. If the text is a node name, Search also returns the Services
-// that this node announces. Services with a problem come first, then the others. Both groups are sorted by name.
+// Search returns the Services whose name or address contains the given text. If the text is a node
+// name, Search also returns the Services that this node announces. Services with a problem come
+// first, then the others. Both groups are sorted by name.
 func (d *Diagnosis) Search(text string) []ServiceState {
 	var failed, fine []ServiceState
 	for _, s := range d.Services {

@@ -16,7 +16,8 @@ func (s Selection) Has(key lb.ServiceKey) bool {
 	return (s.Namespace == "" || s.Namespace == key.Namespace) && (s.Name == "" || s.Name == key.Name)
 }
 
-// Only returns the cluster without the other Services and their events. Use it for lists: what is free or taken depends on all Services.
+// Only returns the cluster without the other Services and their events. Use it for lists: what is
+// free or taken depends on all Services.
 func (c Cluster) Only(s Selection) Cluster {
 	c.Services = slices.DeleteFunc(slices.Clone(c.Services), func(o Service) bool { return !s.Has(o.Key) })
 	c.Events = slices.DeleteFunc(slices.Clone(c.Events), func(e corev1.Event) bool {

@@ -32,12 +32,14 @@ type SessionCount struct {
 // Session is the BGP session of a node with a router.
 type Session struct {
 	Node lb.NodeName `json:"node"`
-	// Peer is the name of the BGPPeer. Router is the address of the router, or the interface that leads to the router.
+	// Peer is the name of the BGPPeer. Router is the address of the router, or the interface that
+	// leads to the router.
 	Peer   lb.PeerName `json:"peer"`
 	Router string      `json:"router,omitempty"`
 	// NodeASN is the AS number that the node has taken from its label or annotation.
 	NodeASN uint32 `json:"nodeASN,omitempty"`
-	// ServedByOtherPeer means that another BGPPeer has the session with this gateway. This session is then not counted.
+	// ServedByOtherPeer means that another BGPPeer has the session with this gateway. This session
+	// is then not counted.
 	ServedByOtherPeer bool `json:"servedByOtherPeer,omitempty"`
 	// Families lists the IP families that the session carries, such as "IPv4, IPv6".
 	Families string       `json:"families,omitempty"`
@@ -47,7 +49,8 @@ type Session struct {
 	Routes   int32        `json:"routes"`
 	// LastError is the last failure. It stays after the session is established again.
 	LastError string `json:"lastError,omitempty"`
-	// OmittedFamily is the IP family of which the router gets no routes, although the session is established.
+	// OmittedFamily is the IP family of which the router gets no routes, although the session is
+	// established.
 	OmittedFamily string `json:"omittedFamily,omitempty"`
 	// Problem is nil if the session is established, carries all its routes, and its BGPPeer is valid.
 	Problem *Problem `json:"problem,omitempty"`
@@ -106,7 +109,8 @@ func (d *Diagnosis) BGPSessions() Sessions {
 	return out
 }
 
-// reportedSession returns a session as its speaker reports it. If the node is NotReady or dead, the report may be stale, so the state is Unknown.
+// reportedSession returns a session as its speaker reports it. If the node is NotReady or dead, the
+// report may be stale, so the state is Unknown.
 func (d *Diagnosis) reportedSession(s v1beta1.BGPSessionStateStatus) Session {
 	out := Session{
 		Node: lb.NodeName(s.Node), Peer: lb.PeerName(s.BGPPeer), Router: s.Peer, State: s.BGPStatus, Since: s.Since, BFD: s.BFDStatus, Routes: s.PrefixesAdvertised,
@@ -138,7 +142,8 @@ func (d *Diagnosis) reportedSession(s v1beta1.BGPSessionStateStatus) Session {
 	return out
 }
 
-// keptASN returns a problem if a session runs with an AS number that its Node no longer has, and otherwise nil.
+// keptASN returns a problem if a session runs with an AS number that its Node no longer has, and
+// otherwise nil.
 func (d *Diagnosis) keptASN(s Session, p lb.Peer) *Problem {
 	i, found := slices.BinarySearchFunc(d.View.Nodes, s.Node, func(n lb.Node, name lb.NodeName) int { return cmp.Compare(n.Name, name) })
 	if !found || s.NodeASN == 0 || !p.MyASNFrom.IsSet() {
@@ -207,7 +212,8 @@ func SessionProblems(sessions []Session) []Problem {
 	return out
 }
 
-// RouterOf returns the address of a router, or else the interface that leads to it. The result is empty if the node has to find the router.
+// RouterOf returns the address of a router, or else the interface that leads to it. The result is
+// empty if the node has to find the router.
 func RouterOf(r lb.Remote) string {
 	if r.Address.IsValid() {
 		return r.Address.String()

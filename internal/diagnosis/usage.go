@@ -10,22 +10,24 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// UsageMap shows which addresses of a pool are in use. It divides the addresses of one family into consecutive parts of equal size. If there are at
-// most maxParts addresses, each part is one address.
+// UsageMap shows which addresses of a pool are in use. It divides the addresses of one family into
+// consecutive parts of equal size. If there are at most maxParts addresses, each part is one address.
 type UsageMap struct {
 	// Used holds, for each part, the fraction of its addresses that are in use, from 0 to 1.
 	Used []float64
-	// Excluded marks the addresses that the pool does not assign. It marks nothing if the parts are larger than one address.
+	// Excluded marks the addresses that the pool does not assign. It marks nothing if the parts are
+	// larger than one address.
 	Excluded []bool
-	// Reserved marks each unused part that contains an address that is reserved for a recently deleted Service.
+	// Reserved marks each unused part that contains an address that is reserved for a recently
+	// deleted Service.
 	Reserved []bool
 }
 
 // maxParts limits the number of parts in a UsageMap.
 const maxParts = 256
 
-// UsageMap returns the map for one IP family of a pool. The map is empty if the pool is invalid, if it has no address of that family, or if
-// the user may not read all Services.
+// UsageMap returns the map for one IP family of a pool. The map is empty if the pool is invalid, if
+// it has no address of that family, or if the user may not read all Services.
 func (d *Diagnosis) UsageMap(name lb.PoolName, ipv4 bool) UsageMap {
 	i := slices.IndexFunc(d.View.Config.Pools, func(p lb.Pool) bool { return p.Name == name })
 	if i < 0 || d.Lacks("Service") {

@@ -71,7 +71,8 @@ func (c Cluster) hasReports() bool {
 	return c.Announcers != nil && !c.Lacks("ServiceL2Status", "ServiceBGPStatus")
 }
 
-// hasOldConditions reports whether the conditions of the Services may be stale, because no controller pod is Ready.
+// hasOldConditions reports whether the conditions of the Services may be stale, because no
+// controller pod is Ready.
 func (c Cluster) hasOldConditions() bool {
 	controllers, _ := c.Components()
 	return controllers.Ready == 0 && !c.Lacks("Pod")

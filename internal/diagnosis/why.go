@@ -17,11 +17,13 @@ import (
 type Explanation struct {
 	Service string `json:"service"`
 	Verdict string `json:"verdict"`
-	// Problem is nil if nothing is wrong. Unknown is true if the readable objects do not show whether a node announces the Service.
+	// Problem is nil if nothing is wrong. Unknown is true if the readable objects do not show
+	// whether a node announces the Service.
 	Problem   *Problem  `json:"problem,omitempty"`
 	Unknown   bool      `json:"unknown,omitempty"`
 	Addresses []Address `json:"addresses,omitempty"`
-	// Notes name faults of the pool, the nodes and the BGP sessions that are not known to fail any client.
+	// Notes name faults of the pool, the nodes and the BGP sessions that are not known to fail any
+	// client.
 	Notes []Problem `json:"notes,omitempty"`
 	// Warnings names unknown annotations, and addresses in an unusual spelling.
 	Warnings []string `json:"warnings,omitempty"`
@@ -36,7 +38,8 @@ type Explanation struct {
 	Unreadable []Unreadable `json:"unreadable,omitempty"`
 }
 
-// NodeVerdict describes what a node does for a Service, for each protocol that is configured for the Service's pool.
+// NodeVerdict describes what a node does for a Service, for each protocol that is configured for
+// the Service's pool.
 type NodeVerdict struct {
 	Node   lb.NodeName `json:"node"`
 	Layer2 string      `json:"layer2,omitempty"`
@@ -134,7 +137,8 @@ func (d *Diagnosis) lostSessionsOf(s Service) []Problem {
 	return SessionProblems(lost)
 }
 
-// describeAnnounced describes a Service without a fault. The result "unknown" is true if nothing shows whether a node announces the Service.
+// describeAnnounced describes a Service without a fault. The result "unknown" is true if nothing
+// shows whether a node announces the Service.
 func (d *Diagnosis) describeAnnounced(s Service, addresses []Address) (text string, unknown bool) {
 	if s.OnNodes {
 		return describeOnNodes(s), false
@@ -157,7 +161,8 @@ func (d *Diagnosis) describeAnnounced(s Service, addresses []Address) (text stri
 	return fmt.Sprintf("%s has the address %s; it is unknown whether a node announces it", s.Key, lb.JoinAddresses(s.Addresses)), true
 }
 
-// nodeVerdicts returns a verdict for each node. The text for a protocol is empty if no advertisement of that protocol selects the Service's pool.
+// nodeVerdicts returns a verdict for each node. The text for a protocol is empty if no
+// advertisement of that protocol selects the Service's pool.
 func (d *Diagnosis) nodeVerdicts(s Service, addresses []Address) []NodeVerdict {
 	var layer2, bgp []string
 	for _, a := range addresses {
@@ -200,7 +205,8 @@ func deadNodeVerdict(node lb.NodeName, layer2, bgp bool) NodeVerdict {
 	return v
 }
 
-// describeLayer2 describes the layer 2 role of a node for a Service: the node announces it, could take over, or cannot announce it (with the reason).
+// describeLayer2 describes the layer 2 role of a node for a Service: the node announces it, could
+// take over, or cannot announce it (with the reason).
 func describeLayer2(node lb.NodeName, addresses []Address, why plan.Unannounced) string {
 	var announced []string
 	for _, a := range addresses {
@@ -248,7 +254,8 @@ func describeBGP(node lb.NodeName, sessions outlook.Sessions, verdict lb.BGPVerd
 	return strings.Join(append(parts, unserved...), "; ")
 }
 
-// splitFamilies returns the IP families of the routes for a peer: those that the node's sessions with it carry, and the others.
+// splitFamilies returns the IP families of the routes for a peer: those that the node's sessions
+// with it carry, and the others.
 func splitFamilies(node lb.NodeName, peer lb.PeerName, sessions outlook.Sessions, routes []lb.AdvertisedRoute) (carried, omitted []string) {
 	for _, r := range routes {
 		if !slices.Contains(r.Peers, peer) {
@@ -304,7 +311,8 @@ func readyEndpoints(all []lb.Endpoint, onlyLocal bool) *Endpoints {
 // maxEvents limits the number of events in an Explanation.
 const maxEvents = 5
 
-// newestEvents returns the newest events about the Service with the given UID. It filters by UID, because an earlier Service may have had the same name.
+// newestEvents returns the newest events about the Service with the given UID. It filters by UID,
+// because an earlier Service may have had the same name.
 func newestEvents(all []corev1.Event, uid string) []Event {
 	var out []Event
 	for i := range all {
@@ -312,8 +320,9 @@ func newestEvents(all []corev1.Event, uid string) []Event {
 			out = append(out, Event{Time: lastSeen(e), Type: e.Type, Reason: e.Reason, Message: e.Message})
 		}
 	}
-	// Timestamps have only whole seconds. The API server sorts events by name, and an event's name contains its exact creation time.
-	// Reversing the list therefore puts the newest event of each second first.
+	// Timestamps have only whole seconds. The API server sorts events by name, and an event's name
+	// contains its exact creation time. Reversing the list therefore puts the newest event of each
+	// second first.
 	slices.Reverse(out)
 	slices.SortStableFunc(out, func(a, b Event) int { return b.Time.Compare(a.Time.Time) })
 	return out[:min(maxEvents, len(out))]

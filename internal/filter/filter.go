@@ -102,8 +102,8 @@ func check() error {
 	return f.sweepIfDue(&Counts{})
 }
 
-// A client gets several nudges, because one may be lost, and a pod on a bridge needs two. Linux answers at most one in 500 ms
-// (net.ipv4.tcp_invalid_ratelimit).
+// A client gets several nudges, because one may be lost, and a pod on a bridge needs two. Linux
+// answers at most one in 500 ms (net.ipv4.tcp_invalid_ratelimit).
 const (
 	nudges     = 4
 	sweepPause = 900 * time.Millisecond

@@ -8,14 +8,16 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Changes says when a Service last changed so that a node with its old rules fails some clients. An additional endpoint is no such change: the old
-// rules still lead to pods that work. The zero value is a Service that has not changed since the observer started. Values are immutable.
+// Changes says when a Service last changed so that a node with its old rules fails some clients. An
+// additional endpoint is no such change: the old rules still lead to pods that work. The zero value
+// is a Service that has not changed since the observer started. Values are immutable.
 type Changes struct {
 	// all is the time of the last change that concerns all nodes, or 0.
 	all Time
 	// local has the same for each node, for Services whose traffic stays on the node.
 	local map[lb.NodeName]Time
-	// added has the time at which the Service got each address. The old rules still serve its other addresses.
+	// added has the time at which the Service got each address. The old rules still serve its other
+	// addresses.
 	added map[netip.Addr]Time
 }
 
@@ -25,8 +27,9 @@ type Rules struct {
 	Endpoints []lb.Endpoint
 }
 
-// After returns the Changes after a Service has gone from one state to another. For a new Service, "before" is the zero value. An observer
-// does not call it for the Services that it finds when it starts.
+// After returns the Changes after a Service has gone from one state to another. For a new Service,
+// "before" is the zero value. An observer does not call it for the Services that it finds when it
+// starts.
 func (c Changes) After(before, after Rules, now Time) Changes {
 	if needsNewRules(before.Service, after.Service) {
 		return Changes{all: now}
@@ -64,13 +67,15 @@ func withAdded(added map[netip.Addr]Time, before, after []netip.Addr, now Time) 
 	return out
 }
 
-// outdates reports whether a node that has learned of no change after a time has rules that fail clients.
+// outdates reports whether a node that has learned of no change after a time has rules that fail
+// clients.
 func (d Demand) outdates(node lb.NodeName, knownUntil Time) bool {
 	last := max(d.Changes.all, d.Changes.local[node], d.Changes.added[d.Address])
 	return last > 0 && last > knownUntil
 }
 
-// needsNewRules reports whether the old rules have no address or lack a port that clients can now use, or if they route in another way.
+// needsNewRules reports whether the old rules have no address or lack a port that clients can now
+// use, or if they route in another way.
 func needsNewRules(before, after lb.Service) bool {
 	if before.UID != after.UID || before.LocalTraffic != after.LocalTraffic {
 		return true
@@ -83,7 +88,8 @@ func containsAll[T comparable](all, some []T) bool {
 	return !slices.ContainsFunc(some, func(v T) bool { return !slices.Contains(all, v) })
 }
 
-// brokenNodes returns the nodes of the endpoints that break old rules: those that have stopped serving, and the first ones that serve.
+// brokenNodes returns the nodes of the endpoints that break old rules: those that have stopped
+// serving, and the first ones that serve.
 func brokenNodes(before, after []lb.Endpoint, local bool) (out []lb.NodeName) {
 	type target struct {
 		lb.Target

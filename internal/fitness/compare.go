@@ -24,7 +24,8 @@ func (g Grade) String() string { return [...]string{"fit", "doubtful", "unfit"}[
 // Verdict is the grade of a node for one Service.
 type Verdict struct {
 	Grade Grade
-	// Reason and Text say what counts against the node. A fit node has them if no other candidate is better.
+	// Reason and Text say what counts against the node. A fit node has them if no other candidate
+	// is better.
 	Reason lb.Reason
 	Text   string
 	// Ends means that the node is unfit, and must not even be a last choice.
@@ -44,7 +45,8 @@ func (nodes Nodes) HaveSuspect() bool {
 	return false
 }
 
-// MayDiffer reports whether any comparison can find a node other than fit. Unlike HaveSuspect, it ignores a check that works on no node.
+// MayDiffer reports whether any comparison can find a node other than fit. Unlike HaveSuspect, it
+// ignores a check that works on no node.
 func (nodes Nodes) MayDiffer() bool {
 	return nodes.mayDifferIn(false) || nodes.mayDifferIn(true) || nodes.MissRoutes()
 }
@@ -83,7 +85,8 @@ func (c *checks) addWorking(s Signs, ipv6 bool) {
 	c.routes = c.routes || c.podNetwork || s.PodNetwork.of(ipv6) == HasPodRoutes
 }
 
-// OutdatedRules is the verdict of a node without the API server about itself, after another node has seen a change that breaks its rules.
+// OutdatedRules is the verdict of a node without the API server about itself, after another node
+// has seen a change that breaks its rules.
 func OutdatedRules() Verdict { return Verdict{Grade: Unfit, Reason: lb.APIServerLost, Text: apiLost} }
 
 // Demand is what one address of a Service needs from a node.
@@ -146,7 +149,8 @@ func (c *Comparison) findBestPaths(candidates []lb.NodeName) {
 	}
 }
 
-// Of returns the verdict about a node. It does not have to be a candidate: a former owner may still have clients.
+// Of returns the verdict about a node. It does not have to be a candidate: a former owner may still
+// have clients.
 func (c Comparison) Of(name lb.NodeName) Verdict {
 	v := c.worstSign(name)
 	if v.Grade <= c.best {
@@ -214,8 +218,8 @@ func (c Comparison) gradeOfRules(name lb.NodeName, knownUntil Time) Grade {
 	return Doubtful
 }
 
-// byPodNetwork lets a node lose its clients only if they are better off on another one. The pods of a node that is cut off are out of reach for
-// all other nodes, so that node may well be the best.
+// byPodNetwork lets a node lose its clients only if they are better off on another one. The pods of
+// a node that is cut off are out of reach for all other nodes, so that node may well be the best.
 //
 // A missing route alone makes a node only doubtful, because the default route may lead to the pods.
 func (c Comparison) byPodNetwork(name lb.NodeName) Verdict {

@@ -2,10 +2,12 @@ package fitness
 
 import "time"
 
-// Time is the monotonic time of one observer, since any moment before it started. It never travels between programs.
+// Time is the monotonic time of one observer, since any moment before it started. It never travels
+// between programs.
 type Time = time.Duration
 
-// Evidence is what one check of a node shows. A value that this release does not know counts as Unchecked.
+// Evidence is what one check of a node shows. A value that this release does not know counts as
+// Unchecked.
 type Evidence string
 
 // Failed and Silent count against a node only beside one that has Works. The states between them
@@ -19,9 +21,11 @@ const (
 	// then becomes Failed. Reports have this word, so the name stays.
 	Faltering Evidence = "faltering"
 	Failed    Evidence = "failed"
-	// Recovered means that the check has failed or faltered for long, and has worked again for less than [SteadyTime].
+	// Recovered means that the check has failed or faltered for long, and has worked again for less
+	// than [SteadyTime].
 	Recovered Evidence = "recovered"
-	// Silent means that the check has never worked. The node may be broken, or just impossible to check.
+	// Silent means that the check has never worked. The node may be broken, or just impossible to
+	// check.
 	Silent Evidence = "silent"
 )
 
@@ -56,10 +60,11 @@ func (e Evidence) IsGood() bool { return e == Works || e == Recovered }
 // SteadyTime is longer than the time that nodes need to recover from a common fault.
 const SteadyTime = 10 * time.Second
 
-// Sensor turns the results of one check into Evidence. Only results change the evidence: a check that stops leaves it as it is.
+// Sensor turns the results of one check into Evidence. Only results change the evidence: a check
+// that stops leaves it as it is.
 type Sensor struct {
-	// Patience is how long the check has to fail before the evidence is Failed. It has to be longer than the time between the moments at which
-	// two nodes notice a common fault.
+	// Patience is how long the check has to fail before the evidence is Failed. It has to be longer
+	// than the time between the moments at which two nodes notice a common fault.
 	Patience time.Duration
 
 	evidence Evidence

@@ -50,8 +50,8 @@ type Finding struct {
 	Text   string
 }
 
-// Findings returns what people have to know about a node. A silent check is a finding only if it works on another node. If it is silent everywhere,
-// Herald cannot check that in this cluster.
+// Findings returns what people have to know about a node. A silent check is a finding only if it
+// works on another node. If it is silent everywhere, Herald cannot check that in this cluster.
 func (nodes Nodes) Findings(name lb.NodeName) (out []Finding) {
 	n := nodes[name]
 	if n.NetworkUnavailable {

@@ -2,7 +2,8 @@ package fitness
 
 import "github.com/herald-lb/herald/internal/lb"
 
-// Harm says why new connections through a node fail, whether or not another node is better. The zero value means that nothing shows that.
+// Harm says why new connections through a node fail, whether or not another node is better. The
+// zero value means that nothing shows that.
 type Harm struct {
 	Finding
 	// Node is the node with the finding. It may be the node of a pod.
@@ -14,8 +15,9 @@ type Harm struct {
 // DeadText describes a dead node, like the text of a Finding.
 const DeadText = "it does not answer the other nodes"
 
-// Harm returns what the clients of a node suffer. The caller says which nodes are dead. A check that has never worked proves no harm, and neither
-// does one that works on no node: a health port may have moved, or a firewall may drop the check.
+// Harm returns what the clients of a node suffer. The caller says which nodes are dead. A check
+// that has never worked proves no harm, and neither does one that works on no node: a health port
+// may have moved, or a firewall may drop the check.
 func (nodes Nodes) Harm(name lb.NodeName, d Demand, dead map[lb.NodeName]bool) Harm {
 	n := nodes[name]
 	harm := nodes.harmOnTheWay(name, d, dead)
@@ -72,7 +74,8 @@ func (nodes Nodes) harmOnTheWay(name lb.NodeName, d Demand, dead map[lb.NodeName
 	return first
 }
 
-// IsSteady reports whether no check of the node has just begun to fail, or to work again. A list of nodes waits for that, so that it does not flap.
+// IsSteady reports whether no check of the node has just begun to fail, or to work again. A list of
+// nodes waits for that, so that it does not flap.
 func (n Node) IsSteady() bool {
 	changes := func(e Evidence) bool { return e == Faltering || e == Recovered }
 	return !changes(n.Proxy) && !changes(n.API) && !changes(n.PodNetwork.IPv4) && !changes(n.PodNetwork.IPv6)

@@ -10,26 +10,32 @@ const (
 	// NetworkGrace is how long the condition NetworkUnavailable has to last before it confirms a fault.
 	// Calico sets the condition while its agent restarts, and the node goes on forwarding.
 	NetworkGrace = 40 * time.Second
-	// proxyLag and apiLag are how long before its check falters a node may have stopped learning of changes.
+	// proxyLag and apiLag are how long before its check falters a node may have stopped learning of
+	// changes.
 	proxyLag = time.Second
 	apiLag   = 3 * time.Second
-	// stallLag replaces proxyLag for a proxy that calls itself stalled. kube-proxy does that when a change has waited for twice its sync period,
-	// 60 s by default (Health in k8s.io/kubernetes/pkg/proxy/healthcheck). A speaker asks it every 10 s.
+	// stallLag replaces proxyLag for a proxy that calls itself stalled. kube-proxy does that when a
+	// change has waited for twice its sync period, 60 s by default (Health in
+	// k8s.io/kubernetes/pkg/proxy/healthcheck). A speaker asks it every 10 s.
 	stallLag = 75 * time.Second
 	// firstCheckTime is how long a speaker that continues may need to check the proxy again.
 	firstCheckTime = 2 * time.Second
 )
 
-// Node is what one observer knows about a node. The zero value is a node about which nothing is known, which is fit.
+// Node is what one observer knows about a node. The zero value is a node about which nothing is
+// known, which is fit.
 type Node struct {
 	Signs
 	// Address is the node's own address. Its pods with hostNetwork have it, and need no route.
 	Address ByFamily[netip.Addr]
-	// ProxyKnownUntil and APIKnownUntil are the times up to which the node has learned of all changes. They count only while the sign is bad.
+	// ProxyKnownUntil and APIKnownUntil are the times up to which the node has learned of all
+	// changes. They count only while the sign is bad.
 	ProxyKnownUntil, APIKnownUntil Time
-	// NetworkUnavailable is the condition of the Node. NetworkLost means that it has lasted for NetworkGrace.
+	// NetworkUnavailable is the condition of the Node. NetworkLost means that it has lasted for
+	// NetworkGrace.
 	NetworkUnavailable, NetworkLost bool
-	// Frozen means that the node's kernel answers, but neither its speaker nor its proxy does. Its pods then probably hang, too.
+	// Frozen means that the node's kernel answers, but neither its speaker nor its proxy does. Its
+	// pods then probably hang, too.
 	Frozen bool
 	// conditionSuffices means that NetworkLost needs no second sign. See [Node.AsMetalLB].
 	conditionSuffices bool
@@ -53,8 +59,9 @@ func (n Node) IsSuspect() bool {
 	return badSign || n.namesMissingRoutes() || n.NetworkUnavailable || n.Frozen
 }
 
-// Record follows one node for one observer. It counts from what the observer has seen, so no clocks have to agree. An observer that has just
-// started may therefore call a node doubtful that others call unfit. That brings the node no clients. The zero value is ready for use.
+// Record follows one node for one observer. It counts from what the observer has seen, so no clocks
+// have to agree. An observer that has just started may therefore call a node doubtful that others
+// call unfit. That brings the node no clients. The zero value is ready for use.
 type Record struct {
 	proxy, api, network onset
 	// stalled means that the proxy has called itself stalled during its present fault.
@@ -64,7 +71,8 @@ type Record struct {
 	heardAt Time
 }
 
-// ObserveSilence adds whether the speaker of the node is silent. A proxy that fails right after such a time may have missed all of its changes.
+// ObserveSilence adds whether the speaker of the node is silent. A proxy that fails right after
+// such a time may have missed all of its changes.
 func (r *Record) ObserveSilence(silent bool, now Time) {
 	if r.silence.active && !silent {
 		r.heardAt = now
@@ -72,7 +80,8 @@ func (r *Record) ObserveSilence(silent bool, now Time) {
 	r.silence.observe(silent, now)
 }
 
-// Observe adds the present signs of the node and its condition NetworkUnavailable. It returns what is known about the node.
+// Observe adds the present signs of the node and its condition NetworkUnavailable. It returns what
+// is known about the node.
 func (r *Record) Observe(signs Signs, networkUnavailable bool, now Time) Node {
 	// If one fault follows another without a gap, the rules are as old as the first one.
 	proxySince := r.api.began(now)

@@ -2,13 +2,16 @@ package fitness
 
 import "slices"
 
-// Signs holds what a speaker finds out about its own node. It tells the other speakers in gossip, and the controller in its report.
+// Signs holds what a speaker finds out about its own node. It tells the other speakers in gossip,
+// and the controller in its report.
 type Signs struct {
 	// Proxy is the health check of kube-proxy, or of its replacement.
 	Proxy Evidence
-	// ProxyStalled has the IP families for which the proxy itself says that it cannot write its rules. The check then fails, too.
+	// ProxyStalled has the IP families for which the proxy itself says that it cannot write its
+	// rules. The check then fails, too.
 	ProxyStalled ByFamily[bool]
-	// API is the speaker's connection to the API server. A proxy beside a speaker that has lost it probably learns of no change either.
+	// API is the speaker's connection to the API server. A proxy beside a speaker that has lost it
+	// probably learns of no change either.
 	API Evidence
 	// PodNetwork is the way from the node to the pods of other nodes.
 	PodNetwork ByFamily[Evidence]
@@ -32,8 +35,8 @@ func (b ByFamily[T]) of(ipv6 bool) T {
 	return b.IPv4
 }
 
-// AnyPodNetwork sums up the pod network for people and for older programs. A family that has never worked may not be in use, so it does not count
-// beside one that has.
+// AnyPodNetwork sums up the pod network for people and for older programs. A family that has never
+// worked may not be in use, so it does not count beside one that has.
 func (s Signs) AnyPodNetwork() Evidence {
 	order := []Evidence{Failed, Faltering, Recovered, Works, Silent}
 	if i := slices.IndexFunc(order, s.WithoutRoutes().PodNetwork.Has); i >= 0 {
@@ -42,7 +45,8 @@ func (s Signs) AnyPodNetwork() Evidence {
 	return Unchecked
 }
 
-// proxyIn returns the evidence about the rules of one IP family. A proxy that names only the other family as stalled works for this one.
+// proxyIn returns the evidence about the rules of one IP family. A proxy that names only the other
+// family as stalled works for this one.
 func (s Signs) proxyIn(ipv6 bool) Evidence {
 	if s.ProxyStalled.of(!ipv6) && !s.ProxyStalled.of(ipv6) {
 		return Works
@@ -50,7 +54,8 @@ func (s Signs) proxyIn(ipv6 bool) Evidence {
 	return s.Proxy
 }
 
-// OnlyBad returns what the signs of a node still show when they are out of date. The API server is left out, because other speakers tell of that.
+// OnlyBad returns what the signs of a node still show when they are out of date. The API server is
+// left out, because other speakers tell of that.
 func (s Signs) OnlyBad() Signs {
 	ifBad := func(e Evidence) Evidence {
 		if e.IsBad() {

@@ -10,7 +10,8 @@ import (
 
 // Allocator records which Service has which addresses. It is not safe for concurrent use.
 //
-// It makes the decisions, and is the only one to connect its parts. Each part has its own state, and uses only parts that stand above it here.
+// It makes the decisions, and is the only one to connect its parts. Each part has its own state,
+// and uses only parts that stand above it here.
 type Allocator struct {
 	pools      *poolSet
 	quarantine *quarantine
@@ -23,7 +24,8 @@ type Allocator struct {
 
 	// newlyAssigned is the next result of NewlyAssigned.
 	newlyAssigned []lb.ServiceKey
-	// loading means that Load has not given each Service its turn yet, so that none gets further addresses.
+	// loading means that Load has not given each Service its turn yet, so that none gets further
+	// addresses.
 	loading bool
 }
 
@@ -38,7 +40,8 @@ func NewAllocator() *Allocator {
 	}
 }
 
-// Reset removes pools and assignments. It keeps the settings, and the record of recently released addresses.
+// Reset removes pools and assignments. It keeps the settings, and the record of recently released
+// addresses.
 func (a *Allocator) Reset() {
 	before := *a
 	*a = *NewAllocator()
@@ -48,9 +51,11 @@ func (a *Allocator) Reset() {
 	a.probes.possible = before.probes.possible
 }
 
-// Load replaces the pools, and assigns all Services: first those with addresses, then those that request addresses, then those that remember some,
-// and then the rest. Within each group, older Services come first. Further addresses for a count are assigned last.
-// No Service takes an address from another Service. Load sorts the given Services in this order, and returns the decisions in the same order.
+// Load replaces the pools, and assigns all Services: first those with addresses, then those that
+// request addresses, then those that remember some, and then the rest. Within each group, older
+// Services come first. Further addresses for a count are assigned last. No Service takes an address
+// from another Service. Load sorts the given Services in this order, and returns the decisions in
+// the same order.
 func (a *Allocator) Load(pools []lb.Pool, incomplete bool, services []lb.Service) []lb.Decision {
 	slices.SortFunc(services, func(x, y lb.Service) int {
 		return cmp.Or(cmp.Compare(turn(x), turn(y)), lb.CompareAge(&x, &y))
@@ -61,7 +66,8 @@ func (a *Allocator) Load(pools []lb.Pool, incomplete bool, services []lb.Service
 	shown := make([][]netip.Addr, len(services))
 	a.loading = true
 	for i, svc := range services {
-		// Treat the addresses in the ledger as if they were in the Service's status, because a pending write may still put them there.
+		// Treat the addresses in the ledger as if they were in the Service's status, because a
+		// pending write may still put them there.
 		had := a.Addresses(svc.Key)
 		shown[i] = append(without(svc.Addresses, had), had...)
 		decisions[i] = a.assignShown(svc, shown[i])
@@ -89,9 +95,11 @@ func turn(svc lb.Service) int {
 	return 3
 }
 
-// Losers returns a sorted list of the Services that would lose an address with these pools. If there is no pool at all, Services keep their
-// addresses until a pool is created, but still count as losers. Addresses of another load balancer are ignored. So are requests for other
-// addresses or pools: such a Service keeps what it has until it can move, and then moves because its user wants that. Losers changes the slice "holders".
+// Losers returns a sorted list of the Services that would lose an address with these pools. If
+// there is no pool at all, Services keep their addresses until a pool is created, but still count
+// as losers. Addresses of another load balancer are ignored. So are requests for other addresses or
+// pools: such a Service keeps what it has until it can move, and then moves because its user wants
+// that. Losers changes the slice "holders".
 func Losers(pools []lb.Pool, incomplete bool, holders []lb.Service) (losers []lb.ServiceKey) {
 	for i := range holders {
 		svc := &holders[i]
@@ -119,12 +127,14 @@ func Losers(pools []lb.Pool, incomplete bool, holders []lb.Service) (losers []lb
 	return losers
 }
 
-// SetPools replaces the pools. They are tried in the given order, and their ranges must not overlap. Pass incomplete=true
-// while a pool is invalid: Services then keep addresses that are in no pool. Services also keep their addresses if there is no
-// pool at all, because the pools may not have been created yet.
+// SetPools replaces the pools. They are tried in the given order, and their ranges must not
+// overlap. Pass incomplete=true while a pool is invalid: Services then keep addresses that are in
+// no pool. Services also keep their addresses if there is no pool at all, because the pools may not
+// have been created yet.
 //
-// Existing assignments stay until the caller assigns each Service again, in the order of [Allocator.Load]. SetPools also empties the list of
-// waiting Services. Otherwise, a waiting Service could take a free address that another Service needs to replace a lost address.
+// Existing assignments stay until the caller assigns each Service again, in the order of
+// [Allocator.Load]. SetPools also empties the list of waiting Services. Otherwise, a waiting
+// Service could take a free address that another Service needs to replace a lost address.
 func (a *Allocator) SetPools(pools []lb.Pool, incomplete bool) {
 	a.pools.incomplete = incomplete || len(pools) == 0
 	a.pools.invalid = incomplete
@@ -135,9 +145,10 @@ func (a *Allocator) SetPools(pools []lb.Pool, incomplete bool) {
 	a.ledger.countAgain()
 }
 
-// Restore records the addresses in the status of each Service, unless the Allocator already knows that Service. After a restart, call Restore
-// with all Services before the first Assign. Otherwise, a Service could get the address of another Service. If two Services have an address that
-// they may not share, the older Service keeps it.
+// Restore records the addresses in the status of each Service, unless the Allocator already knows
+// that Service. After a restart, call Restore with all Services before the first Assign. Otherwise,
+// a Service could get the address of another Service. If two Services have an address that they may
+// not share, the older Service keeps it.
 func (a *Allocator) Restore(services []lb.Service) {
 	byAge := make([]*lb.Service, len(services))
 	for i := range services {
@@ -166,11 +177,13 @@ func (a *Allocator) Restore(services []lb.Service) {
 	}
 }
 
-// Assign decides which addresses the Service has from now on, and records them. A second call with the same Service changes nothing. Assign
-// never takes an address from another Service. However, it may give freed addresses to waiting Services: see [Allocator.NewlyAssigned].
+// Assign decides which addresses the Service has from now on, and records them. A second call with
+// the same Service changes nothing. Assign never takes an address from another Service. However, it
+// may give freed addresses to waiting Services: see [Allocator.NewlyAssigned].
 func (a *Allocator) Assign(svc lb.Service) lb.Decision { return a.assignShown(svc, svc.Addresses) }
 
-// assignShown is like Assign. The argument "shown" lists the addresses that are in the Service's status, or that a pending write may put there.
+// assignShown is like Assign. The argument "shown" lists the addresses that are in the Service's
+// status, or that a pending write may put there.
 func (a *Allocator) assignShown(svc lb.Service, shown []netip.Addr) lb.Decision {
 	if a.isRecreated(svc) {
 		a.remove(svc.Key)
@@ -187,8 +200,9 @@ func (a *Allocator) assignShown(svc lb.Service, shown []netip.Addr) lb.Decision 
 	return d
 }
 
-// isRecreated reports whether the Service replaces a deleted Service of the same name. With a reuse delay, the new Service gets the
-// addresses of the deleted Service. Without a reuse delay, waiting Services get these addresses first.
+// isRecreated reports whether the Service replaces a deleted Service of the same name. With a reuse
+// delay, the new Service gets the addresses of the deleted Service. Without a reuse delay, waiting
+// Services get these addresses first.
 func (a *Allocator) isRecreated(svc lb.Service) bool {
 	if c, ok := a.ledger.ports.claims[svc.Key]; ok {
 		return c.uid != svc.UID
@@ -197,8 +211,8 @@ func (a *Allocator) isRecreated(svc lb.Service) bool {
 	return ok && former.uid != svc.UID && len(svc.Addresses) == 0
 }
 
-// Showable returns the part of a decision that the status of the Service may show now. If that is not the whole decision,
-// [Allocator.NewlyAssigned] returns the Service as soon as it may show more.
+// Showable returns the part of a decision that the status of the Service may show now. If that is
+// not the whole decision, [Allocator.NewlyAssigned] returns the Service as soon as it may show more.
 func (a *Allocator) Showable(svc lb.Service, d lb.Decision) lb.Decision {
 	waits := a.awaitProbes(svc, d.Addresses)
 	a.serveWaiting() // a move may have ended
@@ -235,9 +249,10 @@ func (a *Allocator) Abandon(svc lb.Service) {
 	a.serveWaiting()
 }
 
-// NewlyAssigned returns the Services that got addresses while waiting. It also returns the Services that can now show an address in their status:
-// Showable had omitted the address because another Service still showed it, or because it needed a probe.
-// It covers the changes since the last call, oldest first. To get the decision, the caller must call Assign for each of these Services.
+// NewlyAssigned returns the Services that got addresses while waiting. It also returns the Services
+// that can now show an address in their status: Showable had omitted the address because another
+// Service still showed it, or because it needed a probe. It covers the changes since the last call,
+// oldest first. To get the decision, the caller must call Assign for each of these Services.
 func (a *Allocator) NewlyAssigned() []lb.ServiceKey {
 	keys := a.newlyAssigned
 	a.newlyAssigned = nil

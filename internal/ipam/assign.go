@@ -7,9 +7,11 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// assign decides about one Service, and brings all parts up to date. The caller serves the waiting Services afterwards.
+// assign decides about one Service, and brings all parts up to date. The caller serves the waiting
+// Services afterwards.
 func (a *Allocator) assign(svc lb.Service) lb.Decision {
-	// Take back what the last decision has left open. A Service that moves starts again from what it had.
+	// Take back what the last decision has left open. A Service that moves starts again from what
+	// it had.
 	a.waiting.remove(svc.Key)
 	a.moves.cancel(svc.Key)
 	shown := a.ledger.shownBy(svc.Key)
@@ -39,8 +41,8 @@ func (a *Allocator) decideAndRecord(svc lb.Service) (lb.Decision, need) {
 	return d, missing
 }
 
-// recordDecision records a decision about a Service. "before" is that Service with the addresses from which the decision has started.
-// If a probe may still refuse a new address, a move begins.
+// recordDecision records a decision about a Service. "before" is that Service with the addresses
+// from which the decision has started. If a probe may still refuse a new address, a move begins.
 func (a *Allocator) recordDecision(svc, before lb.Service, d lb.Decision) {
 	svc.Pool, svc.OtherPools = d.Pool, d.OtherPools
 	a.ledger.record(svc, d.Addresses)

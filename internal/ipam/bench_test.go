@@ -14,7 +14,8 @@ var (
 	slash64 = pool("sixtyfour", "2001:db8::-2001:db8::ffff:ffff:ffff:ffff")
 )
 
-// sizes are the numbers of Services. The cost of one operation should not depend on the number of Services.
+// sizes are the numbers of Services. The cost of one operation should not depend on the number of
+// Services.
 var sizes = []int{100, 1_000, 10_000}
 
 func perSize(b *testing.B, bench func(b *testing.B, n int)) {
@@ -111,7 +112,8 @@ func BenchmarkAssignUnchanged(b *testing.B) {
 	})
 }
 
-// In each round, a Service releases its address and becomes a waiting Service. The oldest waiting Service gets the address.
+// In each round, a Service releases its address and becomes a waiting Service. The oldest waiting
+// Service gets the address.
 func BenchmarkReleaseToWaiting(b *testing.B) {
 	perSize(b, func(b *testing.B, n int) { handOver(b, n) })
 }

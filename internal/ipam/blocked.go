@@ -12,7 +12,8 @@ import (
 // An address that no Service has may still be blocked: another machine uses it, a Service shows it,
 // or its pool withholds it for the cluster.
 
-// isBlocked reports whether something else than a Service has an address, so that no Service may get it now.
+// isBlocked reports whether something else than a Service has an address, so that no Service may
+// get it now.
 func (l *ledger) isBlocked(a netip.Addr) bool { return l.isUsedByMachine(a) || l.isShown(a) }
 
 // isUsedByMachine reports whether an address is in quarantine, or the cluster needs it.
@@ -21,8 +22,9 @@ func (l *ledger) isUsedByMachine(a netip.Addr) bool {
 	return l.quarantine.has(a) || p != nil && p.Withholds(a)
 }
 
-// isBlockedFor is like isBlocked, but knows that Services may have the address of a node from another load balancer, or from the time before
-// the node. Such a Service gets it again when it is recreated, and others may share it on ports that the node does not need.
+// isBlockedFor is like isBlocked, but knows that Services may have the address of a node from
+// another load balancer, or from the time before the node. Such a Service gets it again when it is
+// recreated, and others may share it on ports that the node does not need.
 func (l *ledger) isBlockedFor(a netip.Addr, n need) bool {
 	if l.whyShown(a, noService, n.sharing).denies() {
 		return true
@@ -71,7 +73,8 @@ func (l *ledger) whyBlocked(a netip.Addr, key lb.ServiceKey, s sharing) denial {
 	return deny(neededByCluster, a, use, p.Name)
 }
 
-// ConflictOf returns why an address that a Service has or requests is not meant for it. The reason is empty if nothing is wrong.
+// ConflictOf returns why an address that a Service has or requests is not meant for it. The reason
+// is empty if nothing is wrong.
 func (a *Allocator) ConflictOf(svc lb.Service) (reason lb.Reason, message string) {
 	for _, addr := range slices.Concat(svc.Addresses, a.pools.withNetworks(svc)) {
 		why := a.ledger.whyBlocked(addr, svc.Key, sharingOf(svc))
@@ -85,7 +88,8 @@ func (a *Allocator) ConflictOf(svc lb.Service) (reason lb.Reason, message string
 	return "", ""
 }
 
-// whyWithheld explains the lowest address of some pools that a Service could have if the cluster did not need it, if any.
+// whyWithheld explains the lowest address of some pools that a Service could have if the cluster
+// did not need it, if any.
 func (l *ledger) whyWithheld(pools []*pool, n need) denial {
 	for _, p := range pools {
 		for _, a := range slices.SortedFunc(maps.Keys(p.ClusterAddresses), netip.Addr.Compare) {

@@ -52,7 +52,8 @@ const (
 // causeInfo explains a cause to an operator.
 type causeInfo struct {
 	cause lb.Cause
-	// wording is the format of the message. remedy is empty if the remedy of lb.AllocationFailed says enough.
+	// wording is the format of the message. remedy is empty if the remedy of lb.AllocationFailed
+	// says enough.
 	wording, remedy string
 }
 
@@ -61,7 +62,8 @@ const RemedyForFullPool = "The pool is full. Add a range, or delete a Service."
 
 const useFreeAddresses = "Give the pool addresses that no other machine uses. If one machine answers for addresses that it does not use, set conflictDetection to Disabled in the pool."
 
-// causes has the wording and the remedy of each cause. If a Service fails for several causes, it gets the remedy of the first.
+// causes has the wording and the remedy of each cause. If a Service fails for several causes, it
+// gets the remedy of the first.
 var causes = []causeInfo{
 	{noPools, "there is no IPAddressPool", lb.CreatePool},
 	{unknownPool, "unknown pool %q", "Correct the name in the annotation metallb.io/address-pool, or create the pool."},
@@ -162,7 +164,8 @@ func rank(cause lb.Cause) int {
 	return slices.IndexFunc(causes, func(c causeInfo) bool { return c.cause == cause })
 }
 
-// Remedy returns what to do about a cause. It returns "" if the cause is unknown, or has no remedy of its own.
+// Remedy returns what to do about a cause. It returns "" if the cause is unknown, or has no remedy
+// of its own.
 func Remedy(cause lb.Cause) string {
 	i := rank(cause)
 	if i < 0 {
@@ -205,7 +208,8 @@ func deny(cause lb.Cause, values ...any) denial {
 
 func (d denial) denies() bool { return d.cause != "" }
 
-// joinDenials returns one denial with the texts of all, and with the cause that comes first in the table.
+// joinDenials returns one denial with the texts of all, and with the cause that comes first in the
+// table.
 func joinDenials(all ...denial) denial {
 	var texts []string
 	var found []lb.Cause
@@ -227,7 +231,8 @@ func failure(svc lb.Service, why denial) lb.Decision {
 	return lb.Decision{Reason: lb.AllocationFailed, Cause: why.cause, Message: failurePrefix(svc.Key) + why.text}
 }
 
-// withFailure returns a decision that keeps the addresses of "held", and has the explanation of "failed".
+// withFailure returns a decision that keeps the addresses of "held", and has the explanation of
+// "failed".
 func withFailure(held, failed lb.Decision) lb.Decision {
 	held.Reason = failed.Reason
 	held.Cause = failed.Cause
@@ -242,7 +247,8 @@ func failurePrefix(key lb.ServiceKey) string {
 	return fmt.Sprintf("Failed to allocate IP for %q: ", key)
 }
 
-// WithoutPrefix removes the part of a message that repeats that a Service lacks an address. It returns other messages as they are.
+// WithoutPrefix removes the part of a message that repeats that a Service lacks an address. It
+// returns other messages as they are.
 func WithoutPrefix(key lb.ServiceKey, message string) string {
 	return strings.TrimPrefix(strings.TrimPrefix(message, failurePrefix(key)), lackingPrefix)
 }

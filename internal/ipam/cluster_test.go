@@ -14,7 +14,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// cluster uses an Allocator like the controller does, and stores the decisions in the status of the Services.
+// cluster uses an Allocator like the controller does, and stores the decisions in the status of the
+// Services.
 type cluster struct {
 	allocator  *ipam.Allocator
 	pools      []lb.Pool
@@ -96,7 +97,8 @@ func (c *cluster) reserved() (all []netip.Addr) {
 	return all
 }
 
-// inOrder returns the Services in the order of assignment: Services with addresses first, and older Services before newer ones.
+// inOrder returns the Services in the order of assignment: Services with addresses first, and older
+// Services before newer ones.
 func (c *cluster) inOrder() []lb.Service {
 	var all []lb.Service
 	for _, svc := range c.services {
@@ -160,7 +162,8 @@ func key(name string) lb.ServiceKey {
 
 type serviceOption func(*lb.Service)
 
-// service returns a Service with an IPv4 cluster IP. Its namespace is "default", unless the name has the form "namespace/name".
+// service returns a Service with an IPv4 cluster IP. Its namespace is "default", unless the name
+// has the form "namespace/name".
 func service(name string, options ...serviceOption) lb.Service {
 	svc := lb.Service{
 		Key:          key(name),
@@ -312,7 +315,8 @@ func poolsBesideInvalid(pools ...lb.Pool) step {
 	return func(_ *testing.T, c *cluster) { c.setPools(true, pools...) }
 }
 
-// assign assigns a Service. Unless the test sets addresses, the Service has the status that was last written for it.
+// assign assigns a Service. Unless the test sets addresses, the Service has the status that was
+// last written for it.
 func assign(svc lb.Service, want string) step {
 	return func(t *testing.T, c *cluster) {
 		t.Helper()

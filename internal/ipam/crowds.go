@@ -9,17 +9,19 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// After a conflict, the search for a free address goes on within the budget of frames of a link. That takes a while if other machines use many
-// addresses in a row.
+// After a conflict, the search for a free address goes on within the budget of frames of a link.
+// That takes a while if other machines use many addresses in a row.
 
 const (
-	// manyConflicts is MAX_CONFLICTS of RFC 5227. From then on, even the probes for many Services are slow.
+	// manyConflicts is MAX_CONFLICTS of RFC 5227. From then on, even the probes for many Services
+	// are slow.
 	manyConflicts = 10
 	// After longSearch conflicts, a Service says why it waits.
 	longSearch = 32
 	// crowdTime is how long a conflict slows the next probes in its pool.
 	crowdTime = 5 * time.Second
-	// SlowProbes limits the addresses of a request that is not prompt, because other requests wait for it.
+	// SlowProbes limits the addresses of a request that is not prompt, because other requests wait
+	// for it.
 	SlowProbes = 8
 )
 
@@ -65,8 +67,9 @@ func (a *Allocator) crowdAt(addr netip.Addr) crowd {
 	return a.probes.crowds[p.Name]
 }
 
-// Request returns the next request for some of the awaited addresses, which must not be empty. Pools without conflicts come first. The longer a
-// series of conflicts is, the more of the following addresses are probed together, because machines tend to be next to each other.
+// Request returns the next request for some of the awaited addresses, which must not be empty.
+// Pools without conflicts come first. The longer a series of conflicts is, the more of the
+// following addresses are probed together, because machines tend to be next to each other.
 func (a *Allocator) Request(awaited []netip.Addr) lb.ProbeRequest {
 	var calm []netip.Addr
 	afterConflict := false
@@ -93,8 +96,9 @@ func (a *Allocator) Request(awaited []netip.Addr) lb.ProbeRequest {
 	return r
 }
 
-// whileProbing returns what a Service shows while it waits for the probes of some addresses of a decision. A Service that asks for several does not
-// wait with all of them for a probe that takes long, unless it moves.
+// whileProbing returns what a Service shows while it waits for the probes of some addresses of a
+// decision. A Service that asks for several does not wait with all of them for a probe that takes
+// long, unless it moves.
 func (a *Allocator) whileProbing(svc lb.Service, d lb.Decision) lb.Decision {
 	why := a.whySlow(svc, d.Addresses)
 	confirmed := slices.DeleteFunc(slices.Clone(d.Addresses), a.isUnconfirmed)

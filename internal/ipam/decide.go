@@ -9,7 +9,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// decide returns which addresses the Service should have, and what the Service still needs. The caller records the addresses.
+// decide returns which addresses the Service should have, and what the Service still needs. The
+// caller records the addresses.
 func (a *Allocator) decide(svc lb.Service) (lb.Decision, need) {
 	inStatus := svc
 	svc = a.ledger.withCurrent(svc)
@@ -48,8 +49,9 @@ func (a *Allocator) decide(svc lb.Service) (lb.Decision, need) {
 	return a.describeNew(d, inStatus), missing
 }
 
-// hadBoth reports whether a Service had both families until this decision. The status counts too, because [Allocator.Restore] does not record
-// an address that was lost while no controller ran. For a Service without addresses, those that it has released recently count.
+// hadBoth reports whether a Service had both families until this decision. The status counts too,
+// because [Allocator.Restore] does not record an address that was lost while no controller ran. For
+// a Service without addresses, those that it has released recently count.
 func (a *Allocator) hadBoth(svc lb.Service, inStatus []netip.Addr) bool {
 	both := families{v4: true, v6: true}
 	if len(svc.Addresses) == 0 {
@@ -58,7 +60,8 @@ func (a *Allocator) hadBoth(svc lb.Service, inStatus []netip.Addr) bool {
 	return both.match(svc.Addresses) || both.match(inStatus)
 }
 
-// decideForeign makes the decision for a Service that another load balancer serves. The status stays unchanged if Herald has no address for the Service.
+// decideForeign makes the decision for a Service that another load balancer serves. The status
+// stays unchanged if Herald has no address for the Service.
 func (a *Allocator) decideForeign(svc lb.Service) (lb.Decision, need) {
 	svc.Addresses = nil
 	var d lb.Decision
@@ -91,8 +94,8 @@ func clearMessage(svc lb.Service, now []netip.Addr, why string) string {
 	return fmt.Sprintf("released %s: %s", lb.JoinAddresses(lost), why)
 }
 
-// describeNew sets Reason and Message if the decision has addresses that the status does not show yet. A repeated decision therefore has the
-// same message until the controller writes the status.
+// describeNew sets Reason and Message if the decision has addresses that the status does not show
+// yet. A repeated decision therefore has the same message until the controller writes the status.
 func (a *Allocator) describeNew(d lb.Decision, inStatus lb.Service) lb.Decision {
 	if d.Reason != lb.IPKept && d.Reason != lb.AdditionalAssignFailed {
 		return d
@@ -118,8 +121,9 @@ func (a *Allocator) describeNew(d lb.Decision, inStatus lb.Service) lb.Decision 
 	return d
 }
 
-// choose returns the addresses for a Service. The argument "kept" lists the current addresses that the Service may keep. choose replaces them only to
-// satisfy the request of the Service, or to give the Service more addresses. If choose replaces them, it also returns the reason.
+// choose returns the addresses for a Service. The argument "kept" lists the current addresses that
+// the Service may keep. choose replaces them only to satisfy the request of the Service, or to give
+// the Service more addresses. If choose replaces them, it also returns the reason.
 func (a *Allocator) choose(svc lb.Service, wanted families, kept []netip.Addr) (_ lb.Decision, _ need, why string) {
 	if invalid := checkRequest(svc, wanted); invalid.Reason != "" {
 		return withFailure(a.pools.withPools(svc, lb.Decision{Addresses: kept}), invalid), need{}, ""
@@ -137,7 +141,8 @@ func (a *Allocator) chooseFirst(svc lb.Service, wanted families, kept []netip.Ad
 	requested := a.pools.whyNotRequested(svc, kept)
 	if len(kept) > 0 && requested == "" {
 		held, missing = a.finder.addSecondFamily(svc, wanted, kept)
-		// With PreferDualStack, a Service moves to another pool to get a lost family back, but not to get a family that it did not have. So does MetalLB.
+		// With PreferDualStack, a Service moves to another pool to get a lost family back, but not
+		// to get a family that it did not have. So does MetalLB.
 		if held.Reason != lb.AdditionalAssignFailed || wanted.oneIsEnough && !wanted.hadBoth {
 			return held, missing, ""
 		}
@@ -166,8 +171,8 @@ func (a *Allocator) chooseFirst(svc lb.Service, wanted families, kept []netip.Ad
 	return held, missing, ""
 }
 
-// checkRequest returns a Decision with a Reason if the request of the Service is invalid. The Service keeps its addresses
-// until the request is corrected.
+// checkRequest returns a Decision with a Reason if the request of the Service is invalid. The
+// Service keeps its addresses until the request is corrected.
 func checkRequest(svc lb.Service, wanted families) lb.Decision {
 	if svc.Request.InvalidReason != "" {
 		return lb.Decision{Reason: lb.LoadBalancerFailed, Message: svc.Request.InvalidReason}
@@ -179,9 +184,10 @@ func checkRequest(svc lb.Service, wanted families) lb.Decision {
 	return lb.Decision{}
 }
 
-// allocate finds addresses for a Service that has none. It uses the requested addresses or the requested pool. Without a request, it uses the
-// first pool with free addresses. allocate also returns what the Service still needs.
-// On success, Reason is IPKept. Later, describeNew changes Reason to IPAllocated if the status does not show the addresses yet.
+// allocate finds addresses for a Service that has none. It uses the requested addresses or the
+// requested pool. Without a request, it uses the first pool with free addresses. allocate also
+// returns what the Service still needs. On success, Reason is IPKept. Later, describeNew changes
+// Reason to IPAllocated if the status does not show the addresses yet.
 func (a *Allocator) allocate(svc lb.Service, wanted families) (lb.Decision, need) {
 	n, why := a.pools.needOf(svc, wanted)
 	if _, holds := a.ledger.ports.claims[svc.Key]; holds {

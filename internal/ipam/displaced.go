@@ -7,14 +7,17 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// A wrong edit of a pool gives its Services other addresses, and may be noticed days later. Meanwhile no pool has the old addresses, so no status
-// of a pool can reserve them. Each Service therefore remembers them itself, and prefers them when it needs an address again.
+// A wrong edit of a pool gives its Services other addresses, and may be noticed days later.
+// Meanwhile no pool has the old addresses, so no status of a pool can reserve them. Each Service
+// therefore remembers them itself, and prefers them when it needs an address again.
 
-// maxDisplaced is enough for a Service with the most addresses of both families, and fits into the annotation.
+// maxDisplaced is enough for a Service with the most addresses of both families, and fits into the
+// annotation.
 const maxDisplaced = 40
 
-// Displaced returns what [lb.Service.Displaced] lists once the Service has the addresses "now". If the Service has got one of the list back,
-// it forgets the addresses of that family that it had in between.
+// Displaced returns what [lb.Service.Displaced] lists once the Service has the addresses "now". If
+// the Service has got one of the list back, it forgets the addresses of that family that it had in
+// between.
 func (a *Allocator) Displaced(svc lb.Service, now []netip.Addr) []netip.Addr {
 	lost := without(a.pools.inCurrentNetworks(svc, svc.Remembered), now)
 	lost = without(lost, a.pools.allowedFor(svc, lost))

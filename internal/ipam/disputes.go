@@ -8,8 +8,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Services that share an address are changed one after another, even by one "kubectl apply". In between, they break the rules for sharing. The
-// Service that was changed first is then in a dispute: it holds the address for a while, and the others ignore it.
+// Services that share an address are changed one after another, even by one "kubectl apply". In
+// between, they break the rules for sharing. The Service that was changed first is then in a
+// dispute: it holds the address for a while, and the others ignore it.
 
 // DefaultPatience is how long a Service in a dispute waits for the others to follow.
 const DefaultPatience = 15 * time.Second
@@ -20,7 +21,8 @@ type disputes struct {
 	ends map[lb.ServiceKey]time.Time
 }
 
-// SetPatience sets how long a Service holds a shared address after a change that breaks the rules for sharing. It is 0 at first.
+// SetPatience sets how long a Service holds a shared address after a change that breaks the rules
+// for sharing. It is 0 at first.
 func (a *Allocator) SetPatience(d time.Duration) { a.ledger.disputes.patience = d }
 
 func (l *ledger) isInDispute(key lb.ServiceKey) bool {
@@ -72,7 +74,8 @@ func (l *ledger) updateDispute(svc lb.Service) {
 	}
 }
 
-// affectedDisputants returns the other Services in a dispute if a Service has changed how it shares their addresses, or has left them.
+// affectedDisputants returns the other Services in a dispute if a Service has changed how it shares
+// their addresses, or has left them.
 func (l *ledger) affectedDisputants(key lb.ServiceKey, before assignment) (keys []lb.ServiceKey) {
 	now := l.assignments[key]
 	isSame := now.sharing.equal(before.sharing) && slices.Equal(now.ports, before.ports) && slices.Equal(now.addresses, before.addresses)
@@ -101,7 +104,8 @@ func (l *ledger) withDispute(svc lb.Service, d lb.Decision) lb.Decision {
 	return d
 }
 
-// hidden returns the addresses that a Service in a dispute holds, but may not show. It must not get the clients of another Service's port.
+// hidden returns the addresses that a Service in a dispute holds, but may not show. It must not get
+// the clients of another Service's port.
 func (l *ledger) hidden(svc lb.Service, addrs []netip.Addr) []netip.Addr {
 	if !l.isInDispute(svc.Key) {
 		return nil
@@ -114,7 +118,8 @@ func (l *ledger) hidden(svc lb.Service, addrs []netip.Addr) []netip.Addr {
 	})
 }
 
-// whileHiding returns the decision for such a Service. It shows its other addresses only if it asks for several.
+// whileHiding returns the decision for such a Service. It shows its other addresses only if it asks
+// for several.
 func (l *ledger) whileHiding(svc lb.Service, whole lb.Decision, hidden []netip.Addr) lb.Decision {
 	why := l.whyDisputed(svc)
 	d := failure(svc, why)

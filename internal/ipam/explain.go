@@ -15,8 +15,8 @@ func (a *Allocator) Preview(svc lb.Service) lb.Decision {
 	return d
 }
 
-// CauseFor returns why a Service cannot get the addresses that it needs or requests. It returns "" if the pools and the assignments show no cause.
-// Unlike Assign, it records nothing.
+// CauseFor returns why a Service cannot get the addresses that it needs or requests. It returns ""
+// if the pools and the assignments show no cause. Unlike Assign, it records nothing.
 func (a *Allocator) CauseFor(svc lb.Service) lb.Cause {
 	wanted, refusal := neededFamilies(svc)
 	if refusal.Reason != "" {
@@ -44,7 +44,8 @@ func (a *Allocator) CauseFor(svc lb.Service) lb.Cause {
 	return a.finder.whyNotFound(n).cause
 }
 
-// whyNotAll returns why a Service cannot get all addresses of its list, or the further addresses for its count.
+// whyNotAll returns why a Service cannot get all addresses of its list, or the further addresses
+// for its count.
 func (a *Allocator) whyNotAll(svc lb.Service) denial {
 	held := a.Addresses(svc.Key)
 	var denials []denial
@@ -62,7 +63,8 @@ func (a *Allocator) whyNotAll(svc lb.Service) denial {
 	return summarize(denials)
 }
 
-// WhyLosing returns why the pools do not let a Service keep an address in its status, or "". It ignores addresses that follow their network.
+// WhyLosing returns why the pools do not let a Service keep an address in its status, or "". It
+// ignores addresses that follow their network.
 func (a *Allocator) WhyLosing(svc lb.Service) string {
 	for _, addr := range svc.Addresses {
 		why := a.pools.whyNotAllowed(svc, addr)

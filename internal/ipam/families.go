@@ -11,7 +11,8 @@ type families struct {
 	v4, v6 bool
 	// oneIsEnough allows a single address if no pool can provide both families.
 	oneIsEnough bool
-	// hadBoth means that the Service had both families until now. Any pool with both is then better than a single address.
+	// hadBoth means that the Service had both families until now. Any pool with both is then better
+	// than a single address.
 	hadBoth bool
 	// preferV6 selects IPv6 if the Service can get only one address.
 	preferV6 bool
@@ -53,8 +54,9 @@ func (f families) String() string {
 	return "IPv6"
 }
 
-// neededFamilies derives the families from the cluster IPs. A Service has at most one cluster IP of each family
-// (https://kubernetes.io/docs/concepts/services-networking/dual-stack/#services). The Decision has a Reason if the Service cannot get any address.
+// neededFamilies derives the families from the cluster IPs. A Service has at most one cluster IP of
+// each family (https://kubernetes.io/docs/concepts/services-networking/dual-stack/#services). The
+// Decision has a Reason if the Service cannot get any address.
 func neededFamilies(svc lb.Service) (families, lb.Decision) {
 	v4, v6 := countFamilies(svc.ClusterIPs)
 	if v4 > 1 || v6 > 1 || v4+v6 == 0 {

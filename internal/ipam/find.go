@@ -14,7 +14,8 @@ type finder struct {
 	ledger     *ledger
 }
 
-// find returns a pool that can satisfy n now, or nil. It also returns the addresses, unless the pool offers those of nodes.
+// find returns a pool that can satisfy n now, or nil. It also returns the addresses, unless the
+// pool offers those of nodes.
 func (f *finder) find(n need) (*pool, []netip.Addr) {
 	if len(n.addresses) > 0 {
 		addrs := f.available(n)
@@ -124,8 +125,9 @@ func (f *finder) whyNotFound(n need) denial {
 	return joinDenials(denials...)
 }
 
-// findInFirst returns addresses from the first pool that can provide them. It uses a resting (recently released) address only if no pool of
-// the same priority has any other free address. However, a Service gets back an address that it has released itself.
+// findInFirst returns addresses from the first pool that can provide them. It uses a resting
+// (recently released) address only if no pool of the same priority has any other free address.
+// However, a Service gets back an address that it has released itself.
 func (f *finder) findInFirst(pools []*pool, wanted families, n need) (*pool, []netip.Addr) {
 	for len(pools) > 0 {
 		next := slices.IndexFunc(pools, func(p *pool) bool { return p.priority() != pools[0].priority() })
@@ -149,14 +151,16 @@ func (f *finder) findInFirst(pools []*pool, wanted families, n need) (*pool, []n
 	return nil, nil
 }
 
-// hasBothFamilies reports whether a pool has addresses of both families for a Service, if the wishes of others do not count.
+// hasBothFamilies reports whether a pool has addresses of both families for a Service, if the
+// wishes of others do not count.
 func (f *finder) hasBothFamilies(p *pool, n need) bool {
 	n.tolerated = inRequest
 	return f.findIn(p, n.families, n, true) != nil
 }
 
-// findIn returns one address of each wanted family from the pool (IPv4 first), or nil. The argument "resting" allows recently released addresses,
-// and after these the addresses that other Services wish for.
+// findIn returns one address of each wanted family from the pool (IPv4 first), or nil. The argument
+// "resting" allows recently released addresses, and after these the addresses that other Services
+// wish for.
 func (f *finder) findIn(p *pool, wanted families, n need, resting bool) []netip.Addr {
 	if p.Paused {
 		return nil
@@ -181,7 +185,8 @@ func (f *finder) findIn(p *pool, wanted families, n need, resting bool) []netip.
 	return addrs
 }
 
-// findAddress returns an address that the Service has had, if it is available. Otherwise, it returns one that is neither resting nor wished for.
+// findAddress returns an address that the Service has had, if it is available. Otherwise, it
+// returns one that is neither resting nor wished for.
 func (f *finder) findAddress(p *pool, v4 bool, n need) (netip.Addr, bool) {
 	for _, addr := range f.preferred(n) {
 		if addr.Is4() == v4 && f.pools.poolOf(addr) == p {
@@ -214,7 +219,8 @@ func (f *finder) lowest(p *pool, v4 bool, n need) (netip.Addr, bool) {
 	return best.addr, found
 }
 
-// lowestShared returns the first address in the pool that a Service can share. It considers only addresses that are in use with its sharing key.
+// lowestShared returns the first address in the pool that a Service can share. It considers only
+// addresses that are in use with its sharing key.
 func (f *finder) lowestShared(p *pool, v4 bool, n need) (position, bool) {
 	var best position
 	found := false

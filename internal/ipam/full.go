@@ -38,7 +38,8 @@ func (f *finder) whyFull(pools []*pool, n need) denial {
 	return joinDenials(full, noRange, f.whyNotShared(pools, n), quarantined, withheld, shown)
 }
 
-// describeLackingFamily names the first pool that has only one of the two families that a Service needs, or returns "".
+// describeLackingFamily names the first pool that has only one of the two families that a Service
+// needs, or returns "".
 func (f *finder) describeLackingFamily(pools []*pool, n need) string {
 	if !n.families.dual() {
 		return ""
@@ -54,7 +55,8 @@ func (f *finder) describeLackingFamily(pools []*pool, n need) string {
 	return ""
 }
 
-// whyNoRange names what the first pool lacks if no pool could serve the Service even with all addresses free.
+// whyNoRange names what the first pool lacks if no pool could serve the Service even with all
+// addresses free.
 func whyNoRange(pools []*pool, wanted families) denial {
 	for _, p := range pools {
 		hasAll := func(f families) bool { return (!f.v4 || p.hasRange(true)) && (!f.v6 || p.hasRange(false)) }
@@ -73,10 +75,12 @@ func (p *pool) hasRange(v4 bool) bool {
 	return slices.ContainsFunc(p.Ranges, func(r lb.Range) bool { return r.First.Is4() == v4 })
 }
 
-// maxSharedToExplain limits the search of whyNotShared. A key on more addresses is no wish to share with one particular Service.
+// maxSharedToExplain limits the search of whyNotShared. A key on more addresses is no wish to share
+// with one particular Service.
 const maxSharedToExplain = 64
 
-// whyNotShared names a Service with the same sharing key whose address the Service could have, if their settings agreed.
+// whyNotShared names a Service with the same sharing key whose address the Service could have, if
+// their settings agreed.
 func (f *finder) whyNotShared(pools []*pool, n need) denial {
 	shared := f.ledger.shared[n.sharing.key]
 	if shared == nil || len(shared.addrs) > maxSharedToExplain {

@@ -6,11 +6,12 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// The further addresses that a count asks for come from the pool of the Service's first address of that family. They come after everything else:
-// no Service gets one while another Service waits for it, has it in reserve, requests it or remembers it. But once it has one, it keeps it.
+// The further addresses that a count asks for come from the pool of the Service's first address of
+// that family. They come after everything else: no Service gets one while another Service waits for
+// it, has it in reserve, requests it or remembers it. But once it has one, it keeps it.
 
-// addFurther records further addresses for a Service that has these, until it has its count. It returns all addresses, what the Service waits
-// for, and why.
+// addFurther records further addresses for a Service that has these, until it has its count. It
+// returns all addresses, what the Service waits for, and why.
 func (a *Allocator) addFurther(svc lb.Service, addrs []netip.Addr) (_ []netip.Addr, missing []need, denials []denial) {
 	for _, v4 := range []bool{true, false} {
 		n, refusal := a.pools.furtherNeed(svc, addrs, v4)
@@ -33,7 +34,8 @@ func (a *Allocator) addFurther(svc lb.Service, addrs []netip.Addr) (_ []netip.Ad
 	return addrs, missing, denials
 }
 
-// furtherNeed returns the need for the next address of a family. It is empty if the Service has enough, or if the pool refuses it another one.
+// furtherNeed returns the need for the next address of a family. It is empty if the Service has
+// enough, or if the pool refuses it another one.
 func (ps *poolSet) furtherNeed(svc lb.Service, addrs []netip.Addr, v4 bool) (need, denial) {
 	held := lb.OfFamily(addrs, v4)
 	listed := lb.OfFamily(svc.Request.Addresses, v4)

@@ -40,8 +40,9 @@ var causePhrases = []struct {
 	{"no available IPs", poolsFull},
 }
 
-// GuessCause guesses the cause from a message with the reason lb.AllocationFailed, or returns "". It is the last resort of a reader that
-// has no event with the cause, and cannot get it from [Allocator.CauseFor].
+// GuessCause guesses the cause from a message with the reason lb.AllocationFailed, or returns "".
+// It is the last resort of a reader that has no event with the cause, and cannot get it from
+// [Allocator.CauseFor].
 func GuessCause(message string) lb.Cause {
 	for _, p := range causePhrases {
 		if strings.Contains(message, p.phrase) {

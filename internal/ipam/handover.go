@@ -8,18 +8,21 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// handovers records the addresses that Services have lost, but may still show in their status. The next Service shows such an address only
-// after the status of the previous Service no longer shows it. So, whatever the order of the status writes, two Services show the same
-// address at the same time only if they are allowed to share it.
+// handovers records the addresses that Services have lost, but may still show in their status. The
+// next Service shows such an address only after the status of the previous Service no longer shows
+// it. So, whatever the order of the status writes, two Services show the same address at the same
+// time only if they are allowed to share it.
 type handovers struct {
 	lost map[lb.ServiceKey]loss
-	// For each address, shownBy lists the Services that have lost it but may still show it, and awaitedBy lists the Services that wait to show it.
+	// For each address, shownBy lists the Services that have lost it but may still show it, and
+	// awaitedBy lists the Services that wait to show it.
 	shownBy, awaitedBy map[netip.Addr][]lb.ServiceKey
 }
 
 type loss struct {
 	addresses []netip.Addr
-	// why says why the Service lost the addresses. After several losses, it holds the first reason until the status is up to date.
+	// why says why the Service lost the addresses. After several losses, it holds the first reason
+	// until the status is up to date.
 	why string
 }
 
@@ -27,7 +30,8 @@ func newHandovers() handovers {
 	return handovers{lost: map[lb.ServiceKey]loss{}, shownBy: map[netip.Addr][]lb.ServiceKey{}, awaitedBy: map[netip.Addr][]lb.ServiceKey{}}
 }
 
-// setLost replaces the list of addresses that a Service has lost and may still show. It returns the Services that can then show more.
+// setLost replaces the list of addresses that a Service has lost and may still show. It returns the
+// Services that can then show more.
 func (h *handovers) setLost(key lb.ServiceKey, lost []netip.Addr, why string) (unblocked []lb.ServiceKey) {
 	before := h.lost[key]
 	if len(lost) > 0 {

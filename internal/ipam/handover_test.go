@@ -12,7 +12,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// statusWriter writes the status of Services as the controller does: writes happen in any order, and some of them fail.
+// statusWriter writes the status of Services as the controller does: writes happen in any order,
+// and some of them fail.
 type statusWriter struct {
 	*rand.Rand
 	allocator *ipam.Allocator

@@ -8,8 +8,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// keep returns the current addresses that the Service may keep, and why the Service loses the others. keep ignores the Service's request. It drops
-// the addresses of a family that the Service no longer needs, without checking them: another Service may already have those addresses.
+// keep returns the current addresses that the Service may keep, and why the Service loses the
+// others. keep ignores the Service's request. It drops the addresses of a family that the Service
+// no longer needs, without checking them: another Service may already have those addresses.
 func (f *finder) keep(svc lb.Service, wanted families) (kept []netip.Addr, why string) {
 	needed := slices.DeleteFunc(slices.Clone(svc.Addresses), func(addr netip.Addr) bool { return !wanted.contains(addr) })
 	switch {
@@ -57,7 +58,8 @@ func (f *finder) whyAtRisk(svc lb.Service, kept []netip.Addr) string {
 	return ""
 }
 
-// addSecondFamily adds a second address to a dual-stack Service that has only one. The second address must be available in the same pool.
+// addSecondFamily adds a second address to a dual-stack Service that has only one. The second
+// address must be available in the same pool.
 func (f *finder) addSecondFamily(svc lb.Service, wanted families, kept []netip.Addr) (lb.Decision, need) {
 	d := lb.Decision{Addresses: kept, Pool: f.pools.poolName(svc, kept), Reason: lb.IPKept, Message: f.whyAtRisk(svc, kept)}
 	missing := f.pools.secondFamily(svc, wanted, kept)

@@ -22,7 +22,8 @@ type ledger struct {
 	wishes   wishes
 	disputes disputes
 	ports    portClaims
-	// freed lists the addresses that may have become available after the last call of serveWaiting. A Service released them, or changed how it shares them.
+	// freed lists the addresses that may have become available after the last call of serveWaiting.
+	// A Service released them, or changed how it shares them.
 	freed []netip.Addr
 }
 
@@ -36,7 +37,8 @@ func newLedger(pools *poolSet, q *quarantine) *ledger {
 	}
 }
 
-// countAgain recounts the used and the resting (recently released) addresses after the pools were replaced.
+// countAgain recounts the used and the resting (recently released) addresses after the pools were
+// replaced.
 func (l *ledger) countAgain() {
 	for addr := range l.users {
 		l.pools.count(addr, +1)
@@ -89,7 +91,8 @@ func (l *ledger) record(svc lb.Service, addrs []netip.Addr) {
 	}
 }
 
-// extend adds an address to those of a Service. Unlike record, it leaves alone which addresses the Service has had before.
+// extend adds an address to those of a Service. Unlike record, it leaves alone which addresses the
+// Service has had before.
 func (l *ledger) extend(key lb.ServiceKey, addr netip.Addr) {
 	grown := l.assignments[key]
 	grown.addresses = append(slices.Clone(grown.addresses), addr)
@@ -166,15 +169,17 @@ func (l *ledger) accepts(addr netip.Addr, n need) bool {
 	return l.users[addr].accept(n.sharing) && !l.isBlockedFor(addr, n)
 }
 
-// isForeign reports whether another load balancer serves the Service. An address in a pool always belongs to Herald.
+// isForeign reports whether another load balancer serves the Service. An address in a pool always
+// belongs to Herald.
 func (l *ledger) isForeign(svc lb.Service) bool {
 	_, known := l.assignments[svc.Key]
 	return svc.Foreign && !known && !l.withCurrent(svc).OnNodes && !slices.ContainsFunc(svc.Addresses, func(addr netip.Addr) bool { return l.pools.rangeOf(addr) != nil })
 }
 
-// withCurrent returns the Service with the addresses and the pool from the ledger, if the ledger has any. The ledger takes precedence,
-// because the status of the Service may be outdated or changed by another program. If a probe has found a recorded address in use, the
-// Service starts again from its status. If it asks for several addresses, it goes on with the others.
+// withCurrent returns the Service with the addresses and the pool from the ledger, if the ledger
+// has any. The ledger takes precedence, because the status of the Service may be outdated or
+// changed by another program. If a probe has found a recorded address in use, the Service starts
+// again from its status. If it asks for several addresses, it goes on with the others.
 func (l *ledger) withCurrent(svc lb.Service) lb.Service {
 	recorded := l.assignments[svc.Key]
 	if svc.Request.AsksForSeveral() {

@@ -7,16 +7,17 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// A request for one address of each family is met as a whole or not at all. In a list with several addresses of a family, each address stands
-// for itself, and follows the rules of its own pool.
+// A request for one address of each family is met as a whole or not at all. In a list with several
+// addresses of a family, each address stands for itself, and follows the rules of its own pool.
 
-// listsSeveral reports whether a Service has such a list. A list of the addresses of nodes is none: it is a claim to ports.
+// listsSeveral reports whether a Service has such a list. A list of the addresses of nodes is none:
+// it is a claim to ports.
 func (ps *poolSet) listsSeveral(svc lb.Service) bool {
 	return lb.HasSeveral(svc.Request.Addresses) && len(ps.nodePoolsFor(svc, svc.Request.Addresses)) == 0
 }
 
-// permitted returns the addresses in the list of a Service that it does not hold, and that their pools would give it. It also says why they
-// refuse the others.
+// permitted returns the addresses in the list of a Service that it does not hold, and that their
+// pools would give it. It also says why they refuse the others.
 func (ps *poolSet) permitted(svc lb.Service, held []netip.Addr) (addrs []netip.Addr, refusals []denial) {
 	held = within(held, svc.Request.Addresses)
 	for _, addr := range without(svc.Request.Addresses, held) {
@@ -35,13 +36,15 @@ func (ps *poolSet) permitted(svc lb.Service, held []netip.Addr) (addrs []netip.A
 	return addrs, refusals
 }
 
-// listedNeed returns which listed addresses a Service needs beside those that it holds, and why the pools refuse the others.
+// listedNeed returns which listed addresses a Service needs beside those that it holds, and why the
+// pools refuse the others.
 func (l *ledger) listedNeed(svc lb.Service, held []netip.Addr) (need, []denial) {
 	addrs, refusals := l.pools.permitted(svc, held)
 	return need{addresses: addrs, oneByOne: true, sharing: sharingOf(svc), regained: l.regainedBy(svc.Key)}, refusals
 }
 
-// chooseListed returns the listed addresses that a Service has or can get, what it still needs, and why it lacks the others.
+// chooseListed returns the listed addresses that a Service has or can get, what it still needs, and
+// why it lacks the others.
 func (a *Allocator) chooseListed(svc lb.Service, kept []netip.Addr) (lb.Decision, need, []denial) {
 	n, refusals := a.ledger.listedNeed(svc, kept)
 	gained := a.finder.available(n)

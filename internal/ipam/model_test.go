@@ -7,8 +7,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// model implements the same rules as the Allocator in the simplest way: it tries all possibilities in order. It leaves out probes, swaps,
-// disputes, remembered addresses, and several addresses of a family.
+// model implements the same rules as the Allocator in the simplest way: it tries all possibilities
+// in order. It leaves out probes, swaps, disputes, remembered addresses, and several addresses of a
+// family.
 type model struct {
 	pools      []lb.Pool
 	incomplete bool
@@ -56,8 +57,8 @@ func (m *model) assign(svc lb.Service) []netip.Addr {
 	return decision
 }
 
-// record stores the addresses of a Service, and their pool. If svc.Pool is already the requested pool, record leaves svc.Pool unchanged,
-// even if the addresses now belong to another pool.
+// record stores the addresses of a Service, and their pool. If svc.Pool is already the requested
+// pool, record leaves svc.Pool unchanged, even if the addresses now belong to another pool.
 func (m *model) record(svc lb.Service, addrs []netip.Addr) {
 	if len(addrs) == 0 {
 		svc.Pool = ""
@@ -74,8 +75,8 @@ func (m *model) release(key lb.ServiceKey) {
 	m.serve()
 }
 
-// serve gives addresses to the oldest Service that can get more or better addresses, but to requests first.
-// It repeats until no Service can get any.
+// serve gives addresses to the oldest Service that can get more or better addresses, but to
+// requests first. It repeats until no Service can get any.
 func (m *model) serve() {
 	for {
 		svc, addrs, ok := m.next()
@@ -116,7 +117,8 @@ func (m *model) next() (lb.Service, []netip.Addr, bool) {
 	return lb.Service{}, nil, false
 }
 
-// due returns the addresses that a Service should have, given its current addresses, and whether it had both families until now.
+// due returns the addresses that a Service should have, given its current addresses, and whether it
+// had both families until now.
 func (m *model) due(svc lb.Service, current []netip.Addr, hadBoth bool) []netip.Addr {
 	if !serviceable(svc) {
 		return nil
@@ -173,7 +175,8 @@ func (m *model) takesRequested(svc lb.Service, choice []netip.Addr) bool {
 	return slices.ContainsFunc(choice, func(a netip.Addr) bool { return m.isRequestedByOther(svc, a) })
 }
 
-// couldHaveMore reports whether the pool of a single address also has one of the other family that the Service needs.
+// couldHaveMore reports whether the pool of a single address also has one of the other family that
+// the Service needs.
 func (m *model) couldHaveMore(svc lb.Service, choice []netip.Addr) bool {
 	p, _ := m.poolOf(choice[0])
 	return len(choice) < len(svc.ClusterIPs) && slices.ContainsFunc(walk(p, choice[0].Is6()), func(a netip.Addr) bool { return m.joinable(svc, a) })
@@ -219,7 +222,8 @@ func (m *model) choices(svc lb.Service) [][]netip.Addr {
 	return all
 }
 
-// alternatives returns the acceptable combinations of families (true is IPv4), best first. A combination lists IPv4 first, as the status does.
+// alternatives returns the acceptable combinations of families (true is IPv4), best first. A
+// combination lists IPv4 first, as the status does.
 func alternatives(svc lb.Service) [][]bool {
 	if len(svc.ClusterIPs) == 1 {
 		return [][]bool{{svc.ClusterIPs[0].Is4()}}
@@ -285,7 +289,8 @@ func (m *model) satisfied(svc lb.Service, current []netip.Addr) bool {
 	return (svc.Request.Pool == "" || svc.Request.Pool == svc.Pool || fromRequested) && subset(svc.Request.Addresses, current)
 }
 
-// onePool reports whether all addresses are in one pool that the Service may use. If the Service requests a pool, they must be in that pool.
+// onePool reports whether all addresses are in one pool that the Service may use. If the Service
+// requests a pool, they must be in that pool.
 func (m *model) onePool(svc lb.Service, choice []netip.Addr) bool {
 	return !slices.ContainsFunc(choice, func(a netip.Addr) bool {
 		p, _ := m.poolOf(a)
@@ -298,7 +303,8 @@ func (m *model) mayUse(svc lb.Service, a netip.Addr) bool {
 	return known && p.ServiceAllocation.Allows(svc.Key.Namespace, svc.Labels)
 }
 
-// inOnePool reports whether the addresses are in the same pool. It ignores addresses that are in no pool.
+// inOnePool reports whether the addresses are in the same pool. It ignores addresses that are in no
+// pool.
 func (m *model) inOnePool(addrs []netip.Addr) bool {
 	names := map[lb.PoolName]bool{}
 	for _, a := range addrs {

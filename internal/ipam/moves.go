@@ -6,14 +6,16 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// moves holds the Services that move to addresses which are not confirmed yet. A probe can refuse these, so each Service also stays a user of what it
-// had. Its assignment in the ledger must not change until the move is finished or canceled.
+// moves holds the Services that move to addresses which are not confirmed yet. A probe can refuse
+// these, so each Service also stays a user of what it had. Its assignment in the ledger must not
+// change until the move is finished or canceled.
 type moves struct {
 	ledger  *ledger
 	origins map[lb.ServiceKey]origin
 }
 
-// origin is what a Service has had before a move. It has no addresses if the Service comes from the nodes: its claim stays in place then.
+// origin is what a Service has had before a move. It has no addresses if the Service comes from the
+// nodes: its claim stays in place then.
 type origin struct {
 	pool       lb.PoolName
 	otherPools map[netip.Addr]lb.PoolName
@@ -48,7 +50,8 @@ func (m *moves) finish(key lb.ServiceKey) {
 	m.ledger.ports.dropClaim(key)
 }
 
-// cancel takes a Service back to its origin, if it moves. The new addresses need no rest, because no status has shown them.
+// cancel takes a Service back to its origin, if it moves. The new addresses need no rest, because
+// no status has shown them.
 func (m *moves) cancel(key lb.ServiceKey) {
 	from, isMoving := m.origins[key]
 	if !isMoving {

@@ -152,7 +152,8 @@ func TestServicesThatRequestEachOthersAddresses(t *testing.T) {
 	}
 }
 
-// Whatever Services request, and whenever probes end: a Service that has an address is never without one, and in the end none waits for a free address.
+// Whatever Services request, and whenever probes end: a Service that has an address is never
+// without one, and in the end none waits for a free address.
 func TestNoRequestCostsAServiceItsAddress(t *testing.T) {
 	pools := []lb.Pool{pool("p", "192.0.2.0-192.0.2.3"), pool("q", "192.0.2.4-192.0.2.7", "2001:db8::-2001:db8::2")}
 	for seed := range uint64(300) {

@@ -9,33 +9,39 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// need describes which addresses a Service needs, and which pools may provide them. Services with equal needs can get the same addresses.
+// need describes which addresses a Service needs, and which pools may provide them. Services with
+// equal needs can get the same addresses.
 type need struct {
-	// service is the Service whose former addresses are preferred. This field does not affect which addresses are available.
+	// service is the Service whose former addresses are preferred. This field does not affect which
+	// addresses are available.
 	service lb.ServiceKey
 	// remembered holds the addresses that the Service has had last. They are preferred, too.
 	remembered []netip.Addr
-	// tolerated is the highest demand of other Services that a chosen address may have. Only find sets it.
+	// tolerated is the highest demand of other Services that a chosen address may have. Only find
+	// sets it.
 	tolerated demand
 	// addresses are the requested addresses. If there are any, pools is empty.
 	addresses []netip.Addr
 	// oneByOne means that any of these addresses is better than none.
 	oneByOne bool
-	// pools holds lists of pools, which are tried in order. Within one list, a pool with both families is preferred.
+	// pools holds lists of pools, which are tried in order. Within one list, a pool with both
+	// families is preferred.
 	pools    [][]*pool
 	families families
 	sharing  sharing
 	// regained holds addresses that the Service may have again, although their pool withholds them.
 	regained []netip.Addr
-	// The next four fields count only if one of the pools offers the addresses of nodes. "only" holds the requested addresses of nodes.
-	// The ports that the Service "holder" has already do not count as used. "granted" lists them if it keeps its claim.
+	// The next four fields count only if one of the pools offers the addresses of nodes. "only"
+	// holds the requested addresses of nodes. The ports that the Service "holder" has already do
+	// not count as used. "granted" lists them if it keeps its claim.
 	ports   []lb.Port
 	granted []lb.Port
 	only    []netip.Addr
 	holder  lb.ServiceKey
 	// alternative is tried when no address satisfies the fields above. It may be nil.
 	alternative *need
-	// further holds what the Service needs beyond all that, for its count. The methods of need ignore it.
+	// further holds what the Service needs beyond all that, for its count. The methods of need
+	// ignore it.
 	further []need
 }
 
@@ -50,8 +56,9 @@ func (n need) usesNodes() bool {
 	return slices.ContainsFunc(slices.Concat(n.pools...), func(p *pool) bool { return p.Nodes != nil }) || n.alternative != nil && n.alternative.usesNodes()
 }
 
-// String returns a key for the need: two needs have the same key only if they are equal, apart from "service", "remembered" and "hadBoth".
-// These fields affect which addresses are chosen, but not whether any are available.
+// String returns a key for the need: two needs have the same key only if they are equal, apart from
+// "service", "remembered" and "hadBoth". These fields affect which addresses are chosen, but not
+// whether any are available.
 func (n need) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %t %t %q %q %v", n.families, n.families.oneIsEnough, n.families.preferV6, n.sharing.key, n.sharing.podSelector, n.sharing.ports)
@@ -86,7 +93,8 @@ func (ps *poolSet) whyNoPools() denial {
 	return why
 }
 
-// needOf returns what a Service without addresses needs. If no pool could serve the Service even with all addresses free, needOf returns the reason.
+// needOf returns what a Service without addresses needs. If no pool could serve the Service even
+// with all addresses free, needOf returns the reason.
 func (ps *poolSet) needOf(svc lb.Service, wanted families) (need, denial) {
 	n := need{service: svc.Key, remembered: ps.rememberedBy(svc), families: wanted, sharing: sharingOf(svc), ports: svc.Ports}
 	var why denial
@@ -116,7 +124,8 @@ func (ps *poolSet) needOf(svc lb.Service, wanted families) (need, denial) {
 	return n, denial{}
 }
 
-// withInvalidPool names an invalid pool as the cause if the Service misses a pool, which may be that one.
+// withInvalidPool names an invalid pool as the cause if the Service misses a pool, which may be
+// that one.
 func (ps *poolSet) withInvalidPool(why denial) denial {
 	missesPool := slices.Contains([]lb.Cause{noPools, unknownPool, outsidePools, noAutomaticPool}, why.cause)
 	switch {
@@ -128,7 +137,8 @@ func (ps *poolSet) withInvalidPool(why denial) denial {
 	return denial{invalidPool, joinDenials(why, deny(invalidPool)).text}
 }
 
-// requestedAddresses returns the addresses of a request for one of each family, unless the pools refuse them.
+// requestedAddresses returns the addresses of a request for one of each family, unless the pools
+// refuse them.
 func (ps *poolSet) requestedAddresses(svc lb.Service) ([]netip.Addr, denial) {
 	var first *pool
 	for _, addr := range svc.Request.Addresses {
@@ -144,7 +154,8 @@ func (ps *poolSet) requestedAddresses(svc lb.Service) ([]netip.Addr, denial) {
 	return slices.Clone(svc.Request.Addresses), denial{}
 }
 
-// poolForRequest returns the pool that can assign a requested address, or nil. It also returns why the Service may not have the address, if so.
+// poolForRequest returns the pool that can assign a requested address, or nil. It also returns why
+// the Service may not have the address, if so.
 func (ps *poolSet) poolForRequest(svc lb.Service, addr netip.Addr) (*pool, denial) {
 	r := ps.rangeOf(addr)
 	switch {
@@ -177,8 +188,9 @@ func (ps *poolSet) requestedPool(svc lb.Service) ([][]*pool, denial) {
 	return [][]*pool{{p}}, denial{}
 }
 
-// automaticPools returns two lists: the pools that are reserved for the Service by serviceAllocation, and then the general
-// pools. A reserved pool with one family is preferred to a general pool with both.
+// automaticPools returns two lists: the pools that are reserved for the Service by
+// serviceAllocation, and then the general pools. A reserved pool with one family is preferred to a
+// general pool with both.
 func (ps *poolSet) automaticPools(svc lb.Service) ([][]*pool, denial) {
 	var reserved, general []*pool
 	for _, p := range ps.all {

@@ -12,31 +12,35 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// MaxListedNodes limits the nodes whose addresses a Service lists. kube-proxy writes rules for each address, and DNS answers grow with them.
+// MaxListedNodes limits the nodes whose addresses a Service lists. kube-proxy writes rules for each
+// address, and DNS answers grow with them.
 const MaxListedNodes = 32
 
-// Trouble says why a node should not get the clients of a Service. The zero value means that nothing is wrong.
+// Trouble says why a node should not get the clients of a Service. The zero value means that
+// nothing is wrong.
 type Trouble struct {
 	Text string
 	// Slight means that the node is better than none.
 	Slight bool
 	// Unconfirmed means that the trouble may be none. The node stays in a list that has it.
 	Unconfirmed bool
-	// Silent means that the node does not answer. It stays in a list that would otherwise be empty: clients gain nothing from an empty list, and
-	// after a short gap, the node would refuse them.
+	// Silent means that the node does not answer. It stays in a list that would otherwise be empty:
+	// clients gain nothing from an empty list, and after a short gap, the node would refuse them.
 	Silent bool
 }
 
 // NodeState is what Kubernetes and the speakers show about a node.
 type NodeState struct {
 	Ready bool
-	// SettingsUnknown means that the speakers might ignore the exclude label, although the roster does not say so.
+	// SettingsUnknown means that the speakers might ignore the exclude label, although the roster
+	// does not say so.
 	SettingsUnknown bool
 	// SpeakerMayReturn means that the roster may be too young to know a speaker that is restarting.
 	SpeakerMayReturn bool
 }
 
-// TroubleOf says whether a node takes part at all. How well it delivers traffic is a matter of [fitness].
+// TroubleOf says whether a node takes part at all. How well it delivers traffic is a matter of
+// [fitness].
 func TroubleOf(n lb.Node, roster lb.Roster, state NodeState) Trouble {
 	obstacle := roster.Obstacle(n)
 	switch {
@@ -53,11 +57,13 @@ func TroubleOf(n lb.Node, roster lb.Roster, state NodeState) Trouble {
 
 // NodeList holds the addresses of nodes that a Service lists.
 type NodeList struct {
-	// Addresses has IPv4 first, and is otherwise sorted by node. The inner addresses of nodes behind NAT come last.
+	// Addresses has IPv4 first, and is otherwise sorted by node. The inner addresses of nodes
+	// behind NAT come last.
 	Addresses []netip.Addr
 	// Serving holds those of them whose nodes get clients.
 	Serving []lb.NodeAddress
-	// Reason is [lb.OnNodes] if clients can reach the Service. Message names the nodes, and those that are left out.
+	// Reason is [lb.OnNodes] if clients can reach the Service. Message names the nodes, and those
+	// that are left out.
 	Reason  lb.Reason
 	Message string
 }
@@ -115,8 +121,8 @@ func (a *Allocator) ListNodes(svc lb.Service, now ListInput) NodeList {
 	return out
 }
 
-// serving returns the addresses of one family whose nodes can serve a Service. Nodes with slight trouble, or with only terminating endpoints,
-// count if there are no others.
+// serving returns the addresses of one family whose nodes can serve a Service. Nodes with slight
+// trouble, or with only terminating endpoints, count if there are no others.
 func serving(offered []lb.NodeAddress, svc lb.Service, troubles map[lb.NodeName]Trouble, endpoints []lb.Endpoint) []lb.NodeAddress {
 	terminates := map[lb.NodeName]bool{}
 	for _, e := range endpoints {
@@ -145,8 +151,9 @@ func serving(offered []lb.NodeAddress, svc lb.Service, troubles map[lb.NodeName]
 	return rest
 }
 
-// fittest returns the candidates of one family that belong into the list, and why the others do not. A node stays until it is unfit. It enters
-// when it is fit and steady, or if the list would otherwise be empty.
+// fittest returns the candidates of one family that belong into the list, and why the others do
+// not. A node stays until it is unfit. It enters when it is fit and steady, or if the list would
+// otherwise be empty.
 func fittest(candidates []lb.NodeAddress, svc lb.Service, now ListInput) (out []lb.NodeAddress, passedOver map[lb.NodeName]string) {
 	if len(candidates) == 0 {
 		return nil, nil
@@ -190,7 +197,8 @@ func silentAmong(offered []lb.NodeAddress, listed []netip.Addr, troubles map[lb.
 	return out
 }
 
-// atMost applies MaxListedNodes. A listed node stays, so that a node that joins or returns does not displace one that clients use.
+// atMost applies MaxListedNodes. A listed node stays, so that a node that joins or returns does not
+// displace one that clients use.
 func atMost(all []lb.NodeAddress, listed []netip.Addr) []lb.NodeAddress {
 	if len(all) <= MaxListedNodes {
 		return all
@@ -206,7 +214,8 @@ func atMost(all []lb.NodeAddress, listed []netip.Addr) []lb.NodeAddress {
 	return slices.DeleteFunc(all, func(n lb.NodeAddress) bool { return !picked[n.Node] })
 }
 
-// addressesOf returns each address once: several nodes can be behind one router. While a speaker restarts, its inner address stays as it is.
+// addressesOf returns each address once: several nodes can be behind one router. While a speaker
+// restarts, its inner address stays as it is.
 func addressesOf(chosen []lb.NodeAddress, listed []netip.Addr) (out []netip.Addr) {
 	for _, n := range chosen {
 		if !slices.Contains(out, n.Address) {

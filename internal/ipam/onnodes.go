@@ -8,8 +8,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// decideOnNodes is decide for a Service that has its ports on the addresses of nodes. As with other addresses, the Service keeps them until it
-// can get what it requests.
+// decideOnNodes is decide for a Service that has its ports on the addresses of nodes. As with other
+// addresses, the Service keeps them until it can get what it requests.
 func (a *Allocator) decideOnNodes(svc lb.Service, wanted families) (lb.Decision, need) {
 	held, why := a.finder.keepPorts(svc, wanted, choices)
 	invalid := checkRequest(svc, wanted)
@@ -65,7 +65,8 @@ func releasedPorts(svc lb.Service, why string) string {
 	return fmt.Sprintf("released the addresses of the nodes of pool %q: %s", svc.Pool, why)
 }
 
-// satisfies reports whether a Service has what it requests. While pools are unknown, the request may refer to one of them.
+// satisfies reports whether a Service has what it requests. While pools are unknown, the request
+// may refer to one of them.
 func (a *Allocator) satisfies(held lb.Decision, svc lb.Service) bool {
 	p := a.pools.poolNamed(held.Pool)
 	if !p.hasNodes() {
@@ -78,8 +79,10 @@ func (a *Allocator) satisfies(held lb.Decision, svc lb.Service) bool {
 	return hasRequested || nodeMayReturn || poolMayAppear
 }
 
-// keepPorts returns the claim that a Service may keep, or why it loses it. If its pool is gone, it moves to one with the same addresses. The function
-// "options" returns the values to try for claim.only. A pool's Refusal ends no claim, because it may be a false alarm: the list is empty while it lasts.
+// keepPorts returns the claim that a Service may keep, or why it loses it. If its pool is gone, it
+// moves to one with the same addresses. The function "options" returns the values to try for
+// claim.only. A pool's Refusal ends no claim, because it may be a false alarm: the list is empty
+// while it lasts.
 func (f *finder) keepPorts(svc lb.Service, wanted families, options func(*pool, lb.Service, families) [][]netip.Addr) (_ lb.Decision, why string) {
 	held := lb.Decision{OnNodes: true, Pool: svc.Pool, Only: f.ledger.ports.claims[svc.Key].only, Reason: lb.IPKept}
 	own := f.pools.poolNamed(svc.Pool)
@@ -114,7 +117,8 @@ func (f *finder) keepPorts(svc lb.Service, wanted families, options func(*pool, 
 	return held, why
 }
 
-// whyNotFrozen returns why a Service may not keep its addresses while its pool is unknown, or "". Only the pool could allow a new port.
+// whyNotFrozen returns why a Service may not keep its addresses while its pool is unknown, or "".
+// Only the pool could allow a new port.
 func (f *finder) whyNotFrozen(svc lb.Service) string {
 	granted, known := f.ledger.ports.grantedTo(svc)
 	if !known {
@@ -126,8 +130,8 @@ func (f *finder) whyNotFrozen(svc lb.Service) string {
 	return ""
 }
 
-// choices returns the values of claim.only for a Service, best first. The last resort are the addresses that it lists. A Service that requests others
-// than these has to get them from allocate.
+// choices returns the values of claim.only for a Service, best first. The last resort are the
+// addresses that it lists. A Service that requests others than these has to get them from allocate.
 func choices(p *pool, svc lb.Service, wanted families) [][]netip.Addr {
 	requested := svc.Request.Addresses
 	listed := onlyListed(p, svc, wanted)
@@ -147,8 +151,10 @@ func onlyListed(p *pool, svc lb.Service, wanted families) [][]netip.Addr {
 	return [][]netip.Addr{listed}
 }
 
-// restoreClaims records the claims of Services, which are sorted by age. New pools or nodes can make two claims meet. So each Service first gets the
-// addresses that it lists, and then the rest. Services that the ledger knows come first, and only with what they have claimed: Assign decides about the rest.
+// restoreClaims records the claims of Services, which are sorted by age. New pools or nodes can
+// make two claims meet. So each Service first gets the addresses that it lists, and then the rest.
+// Services that the ledger knows come first, and only with what they have claimed: Assign decides
+// about the rest.
 func (a *Allocator) restoreClaims(byAge []*lb.Service) {
 	var known, others []lb.Service
 	for _, svc := range byAge {

@@ -14,7 +14,8 @@ type pool struct {
 	ranges []*addressRange
 	// capacity counts the addresses that the pool can assign. assigned counts the addresses in use.
 	capacity, assigned familyCount
-	// resting lists the recently released addresses by family (true is IPv4), the oldest release first. Some of these addresses may be in use again.
+	// resting lists the recently released addresses by family (true is IPv4), the oldest release
+	// first. Some of these addresses may be in use again.
 	resting map[bool][]release
 }
 
@@ -44,8 +45,9 @@ func (p *pool) atLimit(v4 bool) denial {
 	return deny(poolLimit, p.Name, p.AddressLimit(), onlyFamily(v4))
 }
 
-// addressRange finds the lowest free address of one range in O(log n), even if the range is nearly full. The search continues at the
-// address "next". The tree "freed" holds the free addresses below "next".
+// addressRange finds the lowest free address of one range in O(log n), even if the range is nearly
+// full. The search continues at the address "next". The tree "freed" holds the free addresses below
+// "next".
 type addressRange struct {
 	lb.Range
 	pool *pool

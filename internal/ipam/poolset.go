@@ -8,13 +8,15 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// poolSet holds the configured pools, and checks what they allow. It does not know which Service has which address.
+// poolSet holds the configured pools, and checks what they allow. It does not know which Service
+// has which address.
 type poolSet struct {
 	// all has the pools in the order in which they are tried.
 	all []*pool
 	// ranges are the ranges of all pools, sorted by their first address.
 	ranges []*addressRange
-	// incomplete means that a pool is invalid or not read yet. Any address outside the known pools might belong to that pool.
+	// incomplete means that a pool is invalid or not read yet. Any address outside the known pools
+	// might belong to that pool.
 	incomplete bool
 	// invalid means that the cause is an invalid pool, and not just that there is no pool.
 	invalid bool
@@ -33,7 +35,8 @@ func newPools(configured []lb.Pool) (pools []*pool, ranges []*addressRange) {
 	return pools, ranges
 }
 
-// Removes reports whether any address of the old pools is missing from the new pools. The address of a node has to stay in its pool.
+// Removes reports whether any address of the old pools is missing from the new pools. The address
+// of a node has to stay in its pool.
 func Removes(before, now []lb.Pool) bool {
 	var after poolSet
 	after.all, after.ranges = newPools(now)
@@ -55,12 +58,13 @@ func Removes(before, now []lb.Pool) bool {
 	return false
 }
 
-// SetGrace begins or ends a grace period, in which Services keep their addresses even if the pools no longer allow them. This lets users
-// rename, split and merge pools in several steps. Assign all Services again afterwards.
+// SetGrace begins or ends a grace period, in which Services keep their addresses even if the pools
+// no longer allow them. This lets users rename, split and merge pools in several steps. Assign all
+// Services again afterwards.
 func (a *Allocator) SetGrace(active bool) { a.pools.inGrace = active }
 
-// SetLeftovers sets the names of the configuration objects that another load balancer left behind. While there is no pool,
-// the message of a decision lists these names.
+// SetLeftovers sets the names of the configuration objects that another load balancer left behind.
+// While there is no pool, the message of a decision lists these names.
 func (a *Allocator) SetLeftovers(names []string) { a.pools.leftovers = names }
 
 // rangeOf returns the range that contains the address, or nil.
@@ -99,8 +103,8 @@ func (ps *poolSet) poolNamed(name lb.PoolName) *pool {
 	return ps.all[i]
 }
 
-// whyNotAllowed returns why the pools do not allow a Service to keep an address, or "". Each address is checked separately, so
-// a dual-stack Service keeps both addresses when its pool is split.
+// whyNotAllowed returns why the pools do not allow a Service to keep an address, or "". Each
+// address is checked separately, so a dual-stack Service keeps both addresses when its pool is split.
 func (ps *poolSet) whyNotAllowed(svc lb.Service, addr netip.Addr) string {
 	r := ps.rangeOf(addr)
 	switch {
@@ -116,8 +120,8 @@ func (ps *poolSet) whyNotAllowed(svc lb.Service, addr netip.Addr) string {
 	return ""
 }
 
-// whyNotRequested returns how the current addresses differ from the request, or "". While a pool is invalid or not read yet,
-// the request may refer to that pool, so the Service keeps its addresses.
+// whyNotRequested returns how the current addresses differ from the request, or "". While a pool is
+// invalid or not read yet, the request may refer to that pool, so the Service keeps its addresses.
 func (ps *poolSet) whyNotRequested(svc lb.Service, current []netip.Addr) string {
 	if ps.incomplete && ps.requestsUnknown(svc.Request) {
 		return ""
@@ -138,8 +142,9 @@ func (ps *poolSet) whyNotRequested(svc lb.Service, current []netip.Addr) string 
 	return ""
 }
 
-// hadRequestedPool reports whether a Service got its addresses from the pool that it requests. If it did, and the addresses are now in another
-// pool, then someone has edited the pools. The Service then keeps the addresses, and its annotation still names the requested pool.
+// hadRequestedPool reports whether a Service got its addresses from the pool that it requests. If
+// it did, and the addresses are now in another pool, then someone has edited the pools. The Service
+// then keeps the addresses, and its annotation still names the requested pool.
 func hadRequestedPool(svc lb.Service) bool {
 	return svc.Request.Pool != "" && svc.Request.Pool == svc.Pool
 }
@@ -150,8 +155,8 @@ func (ps *poolSet) requestsUnknown(r lb.Request) bool {
 		slices.ContainsFunc(r.Addresses, func(addr netip.Addr) bool { return ps.rangeOf(addr) == nil })
 }
 
-// secondFamily returns what a dual-stack Service with one address still needs. The second address must be from the pool
-// of the first address, so the result is empty while that pool is unknown.
+// secondFamily returns what a dual-stack Service with one address still needs. The second address
+// must be from the pool of the first address, so the result is empty while that pool is unknown.
 func (ps *poolSet) secondFamily(svc lb.Service, wanted families, current []netip.Addr) need {
 	p := ps.poolOf(current[0])
 	if !wanted.dual() || len(current) == 2 || p == nil {
@@ -163,7 +168,8 @@ func (ps *poolSet) secondFamily(svc lb.Service, wanted families, current []netip
 	}
 }
 
-// whyLostLater returns why the Service will lose an address when the grace period ends (unless the pools change again), or "".
+// whyLostLater returns why the Service will lose an address when the grace period ends (unless the
+// pools change again), or "".
 func (ps *poolSet) whyLostLater(svc lb.Service, kept []netip.Addr) string {
 	for _, addr := range kept {
 		if why := ps.whyNotAllowed(svc, addr); why != "" {
@@ -173,8 +179,9 @@ func (ps *poolSet) whyLostLater(svc lb.Service, kept []netip.Addr) string {
 	return ""
 }
 
-// poolName returns the pool of the first address. It returns the recorded pool instead if that address is in no known pool, or if the Service
-// got the address from the pool that the Service requests.
+// poolName returns the pool of the first address. It returns the recorded pool instead if that
+// address is in no known pool, or if the Service got the address from the pool that the Service
+// requests.
 func (ps *poolSet) poolName(svc lb.Service, addrs []netip.Addr) lb.PoolName {
 	if len(addrs) == 0 {
 		return ""

@@ -8,8 +8,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// All Services of a pool with nodeAddresses share its addresses, so what a Service gets is a claim to its ports. The claim covers all nodes of the
-// pool, whether they can serve the Service now or not.
+// All Services of a pool with nodeAddresses share its addresses, so what a Service gets is a claim
+// to its ports. The claim covers all nodes of the pool, whether they can serve the Service now or not.
 
 // portClaims records which Service has which ports on the addresses of nodes.
 type portClaims struct {
@@ -40,7 +40,8 @@ type grant struct {
 	ports []lb.Port
 }
 
-// grantedTo returns the ports that a Service on the nodes has got. After a restart, that is unknown, and all its ports count.
+// grantedTo returns the ports that a Service on the nodes has got. After a restart, that is
+// unknown, and all its ports count.
 func (c *portClaims) grantedTo(svc lb.Service) (ports []lb.Port, known bool) {
 	g, known := c.grants[svc.Key]
 	if !known || g.uid != svc.UID {
@@ -115,7 +116,8 @@ func (c claim) covers(a netip.Addr) bool {
 	return families{v4: c.v4, v6: c.v6}.contains(a) && (len(c.only) == 0 || slices.Contains(c.only, a))
 }
 
-// overlaps reports whether two claims to the same pool have an address in common, whichever nodes the pool has.
+// overlaps reports whether two claims to the same pool have an address in common, whichever nodes
+// the pool has.
 func (c claim) overlaps(o claim) bool {
 	return len(c.only)+len(o.only) == 0 || slices.ContainsFunc(c.only, o.covers) || slices.ContainsFunc(o.only, c.covers)
 }
@@ -136,7 +138,8 @@ func (ps *poolSet) claimed(c claim) map[netip.Addr]bool {
 	return out
 }
 
-// meet reports whether two claims have an address in common, or will have one when a node joins. A claim from an unknown pool could have any address.
+// meet reports whether two claims have an address in common, or will have one when a node joins. A
+// claim from an unknown pool could have any address.
 func (ps *poolSet) meet(a, b claim) bool {
 	shareFamily := a.v4 && b.v4 || a.v6 && b.v6
 	if !shareFamily {
@@ -179,7 +182,8 @@ func (l *ledger) whyPortsTaken(p *pool, n need) denial {
 	return l.whyPortShown(wanted, slices.DeleteFunc(slices.Clone(n.ports), isGranted))
 }
 
-// whyReserved returns why a Service that has got some ports may not have all that it wants, if there is a cause.
+// whyReserved returns why a Service that has got some ports may not have all that it wants, if
+// there is a cause.
 func whyReserved(p *lb.NodePool, wanted, granted []lb.Port) denial {
 	for _, port := range wanted {
 		use := p.UseOf(port)
@@ -220,7 +224,8 @@ func (ps *poolSet) nodePoolsFor(svc lb.Service, addrs []netip.Addr) (out []*pool
 	return out
 }
 
-// poolOfListed returns the first pool for a Service that has one of these addresses of nodes and can be used, or nil.
+// poolOfListed returns the first pool for a Service that has one of these addresses of nodes and
+// can be used, or nil.
 func (ps *poolSet) poolOfListed(svc lb.Service, listed []netip.Addr) *pool {
 	for _, addr := range listed {
 		for _, p := range ps.nodePoolsFor(svc, []netip.Addr{addr}) {
@@ -232,7 +237,8 @@ func (ps *poolSet) poolOfListed(svc lb.Service, listed []netip.Addr) *pool {
 	return nil
 }
 
-// adopting returns the pool for a Service to which another load balancer has given the addresses of nodes, or nil.
+// adopting returns the pool for a Service to which another load balancer has given the addresses of
+// nodes, or nil.
 func (ps *poolSet) adopting(svc lb.Service) *pool {
 	if !svc.Foreign {
 		return nil

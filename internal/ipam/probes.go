@@ -9,8 +9,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// A Service gets an address in the ledger at once, but shows it only after a probe has found no other machine with that address. If there is one, the
-// address goes into quarantine, and the Service is decided again. An address that some status shows never needs a probe.
+// A Service gets an address in the ledger at once, but shows it only after a probe has found no
+// other machine with that address. If there is one, the address goes into quarantine, and the
+// Service is decided again. An address that some status shows never needs a probe.
 
 // probes tracks the addresses that Services may not show yet.
 type probes struct {
@@ -20,7 +21,8 @@ type probes struct {
 	confirmed map[netip.Addr]bool
 	// awaited holds the Services that wait for the probe of an address.
 	awaited map[netip.Addr][]lb.ServiceKey
-	// requested holds the awaited addresses that a Service requests. onNode holds those that it has got although a node answers for them.
+	// requested holds the awaited addresses that a Service requests. onNode holds those that it has
+	// got although a node answers for them.
 	requested map[netip.Addr]bool
 	onNode    map[netip.Addr]lb.NodeName
 	crowds    map[lb.PoolName]crowd
@@ -36,13 +38,15 @@ func newProbes() probes {
 	}
 }
 
-// SetProbing sets the function that reports whether a speaker can probe an address. Without it, no Service waits for a probe.
+// SetProbing sets the function that reports whether a speaker can probe an address. Without it, no
+// Service waits for a probe.
 func (a *Allocator) SetProbing(possible func(netip.Addr) bool) { a.probes.possible = possible }
 
 // SetQuarantineTime sets how long another machine must be silent before its address is assigned.
 func (a *Allocator) SetQuarantineTime(d time.Duration) { a.quarantine.length = d }
 
-// RestoreQuarantine restores the quarantine from the statuses of the pools. Call it before the first pools are set.
+// RestoreQuarantine restores the quarantine from the statuses of the pools. Call it before the
+// first pools are set.
 func (a *Allocator) RestoreQuarantine(all []lb.Quarantined) {
 	a.quarantine.restore(all, a.ledger.now())
 }
@@ -50,8 +54,8 @@ func (a *Allocator) RestoreQuarantine(all []lb.Quarantined) {
 // Quarantine returns the quarantined addresses by pool, sorted.
 func (a *Allocator) Quarantine() map[lb.PoolName][]lb.Quarantined { return a.quarantine.byPool() }
 
-// awaitProbes confirms the addresses that need no probe, and reports whether the Service has to wait for others. If so,
-// [Allocator.NewlyAssigned] returns it later.
+// awaitProbes confirms the addresses that need no probe, and reports whether the Service has to
+// wait for others. If so, [Allocator.NewlyAssigned] returns it later.
 func (a *Allocator) awaitProbes(svc lb.Service, addrs []netip.Addr) (waits bool) {
 	for _, addr := range addrs {
 		if !a.probes.confirmed[addr] && slices.Contains(a.pools.withNetworks(svc), addr) {
@@ -91,7 +95,8 @@ func (a *Allocator) confirm(addrs ...netip.Addr) {
 	}
 }
 
-// confirmShown confirms the addresses that a Service has and shows. They leave the quarantine, which may come from an older status of the pool.
+// confirmShown confirms the addresses that a Service has and shows. They leave the quarantine,
+// which may come from an older status of the pool.
 func (a *Allocator) confirmShown(svc lb.Service) {
 	for _, addr := range a.ledger.assignments[svc.Key].addresses {
 		if !slices.Contains(svc.Addresses, addr) {
@@ -116,7 +121,8 @@ func (a *Allocator) endWait(addr netip.Addr) {
 	delete(a.probes.unanswered, addr)
 }
 
-// forgetUnused makes the freed addresses need a probe again, unless another Service has taken them at once.
+// forgetUnused makes the freed addresses need a probe again, unless another Service has taken them
+// at once.
 func (a *Allocator) forgetUnused() {
 	for _, addr := range a.ledger.freed {
 		if len(a.ledger.users[addr]) == 0 {
@@ -130,7 +136,8 @@ func (a *Allocator) forgetUnused() {
 	a.ledger.freed = a.ledger.freed[:0]
 }
 
-// Awaited returns the addresses for whose probe Services wait, sorted. Unanswered ones come last, so that they hold up no other network.
+// Awaited returns the addresses for whose probe Services wait, sorted. Unanswered ones come last,
+// so that they hold up no other network.
 func (a *Allocator) Awaited() []netip.Addr {
 	var first, last []netip.Addr
 	for _, addr := range slices.SortedFunc(maps.Keys(a.probes.awaited), netip.Addr.Compare) {
@@ -143,7 +150,8 @@ func (a *Allocator) Awaited() []netip.Addr {
 	return append(first, last...)
 }
 
-// following returns up to n free addresses that follow an address in its range. The next Services will probably get them.
+// following returns up to n free addresses that follow an address in its range. The next Services
+// will probably get them.
 func (a *Allocator) following(addr netip.Addr, n int) (out []netip.Addr) {
 	r := a.pools.rangeOf(addr)
 	for steps := 0; r != nil && len(out) < n && steps < maxQuarantine; steps++ {
@@ -158,8 +166,8 @@ func (a *Allocator) following(addr netip.Addr, n int) (out []netip.Addr) {
 	return out
 }
 
-// Recheck returns the quarantined addresses that need a probe, the most urgent first, and the time at which the next one does. That time is zero
-// if the quarantine is empty.
+// Recheck returns the quarantined addresses that need a probe, the most urgent first, and the time
+// at which the next one does. That time is zero if the quarantine is empty.
 func (a *Allocator) Recheck() (due []netip.Addr, next time.Time) {
 	return a.quarantine.due(a.ledger.now(), a.waiting.requested())
 }
@@ -167,16 +175,18 @@ func (a *Allocator) Recheck() (due []netip.Addr, next time.Time) {
 // NodeWith returns the node that answered for an address when a Service got it, or "".
 func (a *Allocator) NodeWith(addr netip.Addr) lb.NodeName { return a.probes.onNode[addr] }
 
-// Unprobed records that the network of these addresses has no speaker that probes. Services get theirs, as they would without probes. But a
-// machine that is known to use an address has not been silent, so the quarantine goes on.
+// Unprobed records that the network of these addresses has no speaker that probes. Services get
+// theirs, as they would without probes. But a machine that is known to use an address has not been
+// silent, so the quarantine goes on.
 func (a *Allocator) Unprobed(addrs []netip.Addr) {
 	a.quarantine.postpone(addrs, a.ledger.now())
 	a.confirm(addrs...)
 	a.serveWaiting()
 }
 
-// Unanswered records that speakers were asked to probe these addresses, and have not answered. Services go on waiting, and say why: these speakers
-// would not announce them either. Unanswered reports whether that is new for a Service.
+// Unanswered records that speakers were asked to probe these addresses, and have not answered.
+// Services go on waiting, and say why: these speakers would not announce them either. Unanswered
+// reports whether that is new for a Service.
 func (a *Allocator) Unanswered(addrs []netip.Addr) (isNew bool) {
 	a.quarantine.postpone(addrs, a.ledger.now())
 	for _, addr := range addrs {
@@ -189,9 +199,10 @@ func (a *Allocator) Unanswered(addrs []netip.Addr) (isNew bool) {
 	return isNew
 }
 
-// Probed records the result of a probe. A Service gets a requested address that only a node answers for: its user moves the address from that node
-// to Herald, and kube-proxy forwards its packets on every node. Answers can also arrive late, so "used" may have
-// addresses that were probed earlier. Probed returns those that are new in the quarantine.
+// Probed records the result of a probe. A Service gets a requested address that only a node answers
+// for: its user moves the address from that node to Herald, and kube-proxy forwards its packets on
+// every node. Answers can also arrive late, so "used" may have addresses that were probed earlier.
+// Probed returns those that are new in the quarantine.
 func (a *Allocator) Probed(addrs []netip.Addr, used []lb.Conflict) (added []lb.Conflict) {
 	inVain := a.waiting.requested()
 	var onNodes []lb.Conflict

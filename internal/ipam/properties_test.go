@@ -83,7 +83,8 @@ func TestAssignAllAgainChangesNothing(t *testing.T) {
 	})
 }
 
-// If a new Service with the same needs as a waiting Service gets an address, then the waiting Service has missed a free address.
+// If a new Service with the same needs as a waiting Service gets an address, then the waiting
+// Service has missed a free address.
 func TestNoServiceWaitsForAFreeAddress(t *testing.T) {
 	simulate(t, 30, 100, func(s *simulation, _ event) error {
 		for key, svc := range s.services {
@@ -234,7 +235,8 @@ func TestServicesKeepTheirAddressesWhilePoolsMove(t *testing.T) {
 	}
 }
 
-// The order of the Assign calls affects only which new addresses Services get. It does not affect which Services keep their addresses.
+// The order of the Assign calls affects only which new addresses Services get. It does not affect
+// which Services keep their addresses.
 func TestKeptAddressesDoNotDependOnTheOrder(t *testing.T) {
 	simulate(t, 40, 60, func(s *simulation, _ event) error {
 		pools := s.randomPools()

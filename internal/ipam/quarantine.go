@@ -13,25 +13,29 @@ import (
 // DefaultQuarantineTime is the default of the controller's flag --quarantine-time.
 const DefaultQuarantineTime = 10 * time.Minute
 
-// maxQuarantine limits the quarantined addresses of one family in a pool. At the limit, the pool assigns no new address of that family. Otherwise,
-// a machine that answers all probes would keep the controller probing a /64 forever.
+// maxQuarantine limits the quarantined addresses of one family in a pool. At the limit, the pool
+// assigns no new address of that family. Otherwise, a machine that answers all probes would keep
+// the controller probing a /64 forever.
 const maxQuarantine = 4096
 
-// publications limits how often a new LastSeen is written within the quarantine time. A requested address is probed far more often.
+// publications limits how often a new LastSeen is written within the quarantine time. A requested
+// address is probed far more often.
 const publications = 30
 
 const (
 	// A quarantined address gets this many probes within the quarantine time.
 	rechecks = 3
-	// An address that a Service requests needs only this silence, or the quarantine time divided by "impatience" if that is shorter: its user
-	// wants it as soon as the other machine is gone.
+	// An address that a Service requests needs only this silence, or the quarantine time divided by
+	// "impatience" if that is shorter: its user wants it as soon as the other machine is gone.
 	requestedSilence = 5 * time.Second
 	impatience       = 10
-	// retryPause is the time after which a quarantined address is probed again if no speaker could do that.
+	// retryPause is the time after which a quarantined address is probed again if no speaker could
+	// do that.
 	retryPause = 30 * time.Second
 )
 
-// quarantine holds the free addresses that other machines use, and knows when each needs a probe. It knows no Service.
+// quarantine holds the free addresses that other machines use, and knows when each needs a probe.
+// It knows no Service.
 type quarantine struct {
 	pools *poolSet
 	// length is how long the other machine must be silent.
@@ -90,7 +94,8 @@ func (q *quarantine) count(addr netip.Addr, n int64) {
 	q.counts[p] = count
 }
 
-// countAgain counts the addresses after the pools were replaced, and forgets those that the new pools do not check.
+// countAgain counts the addresses after the pools were replaced, and forgets those that the new
+// pools do not check.
 func (q *quarantine) countAgain() {
 	clear(q.counts)
 	for addr := range q.entries {
@@ -102,7 +107,8 @@ func (q *quarantine) countAgain() {
 	}
 }
 
-// restore adds what the statuses of the pools list. These addresses count from the next call of countAgain.
+// restore adds what the statuses of the pools list. These addresses count from the next call of
+// countAgain.
 func (q *quarantine) restore(all []lb.Quarantined, now time.Time) {
 	for _, e := range all {
 		if !now.IsZero() { // like reservations, the entry needs a monotonic time that is not in the future
@@ -133,9 +139,10 @@ func (q *quarantine) silence(isRequested bool) time.Duration {
 	return q.length
 }
 
-// due returns the addresses that need a probe, and the time at which the next one does. That time is zero if the quarantine
-// is empty. Requested addresses come first, and then those that have waited longest, because a large quarantine has more than a link may send.
-// While one is requested, only one of the others is returned at a time, so that no long request holds up its probes.
+// due returns the addresses that need a probe, and the time at which the next one does. That time
+// is zero if the quarantine is empty. Requested addresses come first, and then those that have
+// waited longest, because a large quarantine has more than a link may send. While one is requested,
+// only one of the others is returned at a time, so that no long request holds up its probes.
 func (q *quarantine) due(now time.Time, requested map[netip.Addr]bool) (due []netip.Addr, next time.Time) {
 	silenceOf := func(addr netip.Addr) time.Duration { return q.silence(requested[addr]) }
 	isUrgent := func(addr netip.Addr) bool { return silenceOf(addr) < q.length }
@@ -171,7 +178,8 @@ func (e *quarantined) nextProbe(silence time.Duration) time.Time {
 	return probe
 }
 
-// recordProbe records that an address was probed. It reports whether the address is in quarantine, and its machine has been silent for long enough.
+// recordProbe records that an address was probed. It reports whether the address is in quarantine,
+// and its machine has been silent for long enough.
 func (q *quarantine) recordProbe(addr netip.Addr, now time.Time, isRequested bool) (mayEnd bool) {
 	e := q.entries[addr]
 	if e == nil {

@@ -193,7 +193,8 @@ func (u *stuckUser) requestSpares() {
 	}
 }
 
-// enlarge adds addresses to a pool. A message that asks for a family of which the pool has a free address hides the obstacle.
+// enlarge adds addresses to a pool. A message that asks for a family of which the pool has a free
+// address hides the obstacle.
 func (u *stuckUser) enlarge(p *lb.Pool, families string) error {
 	for i, family := range []string{"IPv4", "IPv6"} {
 		if !strings.Contains(families, family) {

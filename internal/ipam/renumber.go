@@ -9,10 +9,11 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// When a pool follows another network, each of its Services gets the address with the same host part. The status of the pool lists the earlier
-// networks, so that also works after a restart.
+// When a pool follows another network, each of its Services gets the address with the same host
+// part. The status of the pool lists the earlier networks, so that also works after a restart.
 
-// successor returns the address that replaces one from an earlier network of a pool. It returns other addresses unchanged.
+// successor returns the address that replaces one from an earlier network of a pool. It returns
+// other addresses unchanged.
 func (ps *poolSet) successor(name lb.PoolName, addr netip.Addr) netip.Addr {
 	if ps.rangeOf(addr) != nil {
 		return addr
@@ -27,8 +28,8 @@ func (ps *poolSet) successor(name lb.PoolName, addr netip.Addr) netip.Addr {
 	return addr
 }
 
-// renumber returns a Service with its addresses in the current networks of their pools. It leaves out an address whose successor the Service cannot
-// have, and says why.
+// renumber returns a Service with its addresses in the current networks of their pools. It leaves
+// out an address whose successor the Service cannot have, and says why.
 func (f *finder) renumber(svc lb.Service) (_ lb.Service, why string) {
 	old := svc
 	svc.Addresses = nil
@@ -53,7 +54,8 @@ func (f *finder) renumber(svc lb.Service) (_ lb.Service, why string) {
 	return svc, why
 }
 
-// renumberRecorded moves the recorded addresses of a Service at once, before another Service can take their successors.
+// renumberRecorded moves the recorded addresses of a Service at once, before another Service can
+// take their successors.
 func (a *Allocator) renumberRecorded(svc lb.Service, recorded assignment) {
 	svc.Addresses, svc.Pool = recorded.addresses, recorded.pool
 	svc.OtherPools = recorded.otherPools
@@ -62,8 +64,10 @@ func (a *Allocator) renumberRecorded(svc lb.Service, recorded assignment) {
 	}
 }
 
-// withNetworks returns the addresses that a Service requests, with each host part replaced by its address. If several pools have the host part, the
-// Service stays where it is, or gets the first pool that has all its addresses. In a list with several of a family, each address finds its own pool.
+// withNetworks returns the addresses that a Service requests, with each host part replaced by its
+// address. If several pools have the host part, the Service stays where it is, or gets the first
+// pool that has all its addresses. In a list with several of a family, each address finds its own
+// pool.
 func (ps *poolSet) withNetworks(svc lb.Service) (addrs []netip.Addr) {
 	requested := svc.Request.Addresses
 	switch {
@@ -79,7 +83,8 @@ func (ps *poolSet) withNetworks(svc lb.Service) (addrs []netip.Addr) {
 	return addrs
 }
 
-// inOnePool replaces host parts by their addresses in the current pool, or else in the first pool that has all the addresses.
+// inOnePool replaces host parts by their addresses in the current pool, or else in the first pool
+// that has all the addresses.
 func (ps *poolSet) inOnePool(svc lb.Service, requested []netip.Addr, isCurrent func(*pool) bool) []netip.Addr {
 	var first []netip.Addr
 	for _, p := range ps.all {

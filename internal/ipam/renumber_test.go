@@ -8,7 +8,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// following returns a pool with a fixed IPv4 range, and three host parts in a network. The first network is 2001:db8:1::/64.
+// following returns a pool with a fixed IPv4 range, and three host parts in a network. The first
+// network is 2001:db8:1::/64.
 func following(network string) lb.Pool {
 	p, hosts := pool("home", "192.0.2.1-192.0.2.9"), pool("", "::200-::202").Ranges
 	f := lb.Followed{Within: netip.MustParsePrefix("2000::/3"), Hosts: hosts, Network: netip.MustParsePrefix(network)}

@@ -10,8 +10,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// reuse records the addresses that Services have released recently. A recreated Service gets its addresses back. Other Services get these
-// addresses only if nothing else is free, because clients and DNS records may still point to them.
+// reuse records the addresses that Services have released recently. A recreated Service gets its
+// addresses back. Other Services get these addresses only if nothing else is free, because clients
+// and DNS records may still point to them.
 type reuse struct {
 	// delay is how long addresses are remembered; 0 turns reservations off.
 	delay time.Duration
@@ -33,8 +34,9 @@ type release struct {
 // DefaultReuseDelay is the default of the controller's flag --address-reuse-delay.
 const DefaultReuseDelay = 5 * time.Minute
 
-// SetReuseDelay sets how long a released address is reserved for a Service of the same name. Other Services get the address only if nothing
-// else is free. A delay of 0 turns reservations off. Call SetReuseDelay before the first Assign.
+// SetReuseDelay sets how long a released address is reserved for a Service of the same name. Other
+// Services get the address only if nothing else is free. A delay of 0 turns reservations off. Call
+// SetReuseDelay before the first Assign.
 func (a *Allocator) SetReuseDelay(d time.Duration) {
 	a.ledger.reuse = reuse{delay: d, resting: map[netip.Addr]release{}, former: map[lb.ServiceKey][]release{}}
 }
@@ -78,14 +80,16 @@ func (l *ledger) makeAvailable(addr netip.Addr) {
 	}
 }
 
-// isResting reports whether r is the last release of its address, and no Service has used the address after it.
+// isResting reports whether r is the last release of its address, and no Service has used the
+// address after it.
 func (u *reuse) isResting(r release) bool {
 	last, ok := u.resting[r.address]
 	return ok && last.at.Equal(r.at)
 }
 
-// Remember records addresses that a Service had until now, as [Allocator.Release] does. The Allocator may not know these addresses,
-// for example on a standby replica. Use Remember when a Service is deleted, or when another program replaces its status.
+// Remember records addresses that a Service had until now, as [Allocator.Release] does. The
+// Allocator may not know these addresses, for example on a standby replica. Use Remember when a
+// Service is deleted, or when another program replaces its status.
 func (a *Allocator) Remember(service lb.ServiceKey, addrs []netip.Addr) {
 	a.ledger.reserve(service, addrs)
 }
@@ -106,7 +110,8 @@ func (l *ledger) reserve(service lb.ServiceKey, addrs []netip.Addr) {
 	}
 }
 
-// withLostAddresses returns the Service with its former addresses if another program has replaced the Service's whole status.
+// withLostAddresses returns the Service with its former addresses if another program has replaced
+// the Service's whole status.
 func (l *ledger) withLostAddresses(svc lb.Service) lb.Service {
 	if former := l.reuse.addressesOf(svc.Key); len(former) > 0 && svc.StatusReplaced {
 		svc.Addresses = former
@@ -130,8 +135,8 @@ func (l *ledger) addResting(r release) {
 	}
 }
 
-// formerAddresses returns the best of the preferred addresses for each family, IPv4 first. It omits those that the Service does not need or may
-// not use.
+// formerAddresses returns the best of the preferred addresses for each family, IPv4 first. It omits
+// those that the Service does not need or may not use.
 func (f *finder) formerAddresses(n need) (addrs []netip.Addr) {
 	for _, addr := range f.preferred(n) {
 		p := f.pools.poolOf(addr)
@@ -144,7 +149,8 @@ func (f *finder) formerAddresses(n need) (addrs []netip.Addr) {
 	return addrs
 }
 
-// longestResting returns the address in the pool that has been resting for the longest time, and that no Service wishes for.
+// longestResting returns the address in the pool that has been resting for the longest time, and
+// that no Service wishes for.
 func (f *finder) longestResting(p *pool, v4 bool) (netip.Addr, bool) {
 	f.ledger.reuse.dropUsed(p, v4)
 	for _, r := range p.resting[v4] {
@@ -155,7 +161,8 @@ func (f *finder) longestResting(p *pool, v4 bool) (netip.Addr, bool) {
 	return netip.Addr{}, false
 }
 
-// Reservations returns the reserved addresses by pool, the oldest first. It also returns the time when the earliest reservation ends.
+// Reservations returns the reserved addresses by pool, the oldest first. It also returns the time
+// when the earliest reservation ends.
 func (a *Allocator) Reservations() (_ map[lb.PoolName][]lb.Reservation, until time.Time) {
 	services := map[netip.Addr][]lb.ServiceKey{}
 	for service, former := range a.ledger.reuse.former {
@@ -184,8 +191,8 @@ func (a *Allocator) Reservations() (_ map[lb.PoolName][]lb.Reservation, until ti
 	return out, until
 }
 
-// RestoreReservations restores reservations from the statuses of the pools. The Allocator's own records take precedence.
-// Call it before the pools are set.
+// RestoreReservations restores reservations from the statuses of the pools. The Allocator's own
+// records take precedence. Call it before the pools are set.
 func (a *Allocator) RestoreReservations(recorded []lb.Reservation) {
 	a.ledger.restoreReservations(recorded)
 }
@@ -196,10 +203,12 @@ func (l *ledger) restoreReservations(recorded []lb.Reservation) {
 		if l.reuse.delay == 0 || l.isTaken(reserved.Address) || !reserved.Until.After(l.now()) {
 			continue
 		}
-		// Limit the reservation to the delay: the delay may have been reduced, or the previous leader's clock may have been wrong.
+		// Limit the reservation to the delay: the delay may have been reduced, or the previous
+		// leader's clock may have been wrong.
 		remaining := min(reserved.Until.Sub(l.now()), l.reuse.delay)
-		// Compute the time from l.now, which has a monotonic clock reading. Without that reading, a backward jump of the wall clock
-		// would delay the end of this reservation, and of all reservations behind it in l.reuse.released.
+		// Compute the time from l.now, which has a monotonic clock reading. Without that reading, a
+		// backward jump of the wall clock would delay the end of this reservation, and of all
+		// reservations behind it in l.reuse.released.
 		r := release{address: reserved.Address, at: l.now().Add(remaining - l.reuse.delay)}
 		l.reuse.released = append(l.reuse.released, r)
 		for _, r.service = range reserved.Services {

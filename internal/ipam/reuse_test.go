@@ -195,7 +195,8 @@ func TestReleasedAddresses(t *testing.T) {
 	})
 }
 
-// restartAll simulates a restart of the controller: only the statuses of the Services and of the pools survive.
+// restartAll simulates a restart of the controller: only the statuses of the Services and of the
+// pools survive.
 func restartAll(settings ...step) step {
 	return func(t *testing.T, c *cluster) {
 		var recorded []lb.Reservation
@@ -290,8 +291,9 @@ func TestARecreatedServiceGetsItsAddressesBack(t *testing.T) {
 	}
 }
 
-// sameChoice returns an alternative to the addresses in "got", or nil. The alternative has the same families, and is from the same kind of pool:
-// either both pools have a ServiceAllocation, or neither has one. sameChoice skips the addresses in "without".
+// sameChoice returns an alternative to the addresses in "got", or nil. The alternative has the same
+// families, and is from the same kind of pool: either both pools have a ServiceAllocation, or
+// neither has one. sameChoice skips the addresses in "without".
 func (m *model) sameChoice(svc lb.Service, got, without []netip.Addr) []netip.Addr {
 	isReserved := func(addrs []netip.Addr) bool {
 		p, _ := m.poolOf(addrs[0])
@@ -305,8 +307,8 @@ func (m *model) sameChoice(svc lb.Service, got, without []netip.Addr) []netip.Ad
 	return nil
 }
 
-// wouldGet reports whether a Service without addresses could get the given addresses. With PreferDualStack, one address is enough, so the two
-// addresses may be in different pools.
+// wouldGet reports whether a Service without addresses could get the given addresses. With
+// PreferDualStack, one address is enough, so the two addresses may be in different pools.
 func (s *simulation) wouldGet(svc lb.Service, addrs []netip.Addr) bool {
 	possible := func(wanted []netip.Addr) bool {
 		return slices.ContainsFunc(s.model.choices(svc), func(c []netip.Addr) bool { return slices.Equal(c, wanted) && s.model.onePool(svc, c) })

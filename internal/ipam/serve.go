@@ -8,8 +8,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// serveWaiting gives the freed addresses to waiting Services: first to those that request them, and then to the oldest. It tries only the groups that can use a freed address,
-// because nothing has changed for the other groups. What is left goes to the Services that wait for further addresses.
+// serveWaiting gives the freed addresses to waiting Services: first to those that request them, and
+// then to the oldest. It tries only the groups that can use a freed address, because nothing has
+// changed for the other groups. What is left goes to the Services that wait for further addresses.
 func (a *Allocator) serveWaiting() {
 	for svc := a.nextWaiting(); svc != nil; svc = a.nextWaiting() {
 		a.serve(*svc)
@@ -63,8 +64,8 @@ func (a *Allocator) serve(svc lb.Service) {
 	a.wake(svc.Key)
 }
 
-// SetTime sets the current time. Addresses whose reuse delay has passed become available to all Services again, also as further addresses:
-// see [Allocator.NewlyAssigned].
+// SetTime sets the current time. Addresses whose reuse delay has passed become available to all
+// Services again, also as further addresses: see [Allocator.NewlyAssigned].
 func (a *Allocator) SetTime(now time.Time) {
 	resting := len(a.ledger.reuse.resting)
 	a.ledger.setTime(now)

@@ -9,13 +9,17 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// A Service can ask for several addresses of a family, with a list, a count, or both. It gets them in three steps:
+// A Service can ask for several addresses of a family, with a list, a count, or both. It gets them
+// in three steps:
 //
-//  1. Its core: those addresses of its list that it can have (listed.go). Without such a list, the one address of each family that any Service gets.
-//  2. Other addresses that it has, as long as it has fewer than it asks for. They meet its count, or stand in for listed ones that it lacks.
+//  1. Its core: those addresses of its list that it can have (listed.go). Without such a list, the
+//     one address of each family that any Service gets.
+//  2. Other addresses that it has, as long as it has fewer than it asks for. They meet its count,
+//     or stand in for listed ones that it lacks.
 //  3. Further addresses that the Allocator chooses, up to the count (further.go).
 
-// chooseSeveral is like chooseFirst, for a Service that has or asks for several addresses of a family. It records the addresses as it goes.
+// chooseSeveral is like chooseFirst, for a Service that has or asks for several addresses of a
+// family. It records the addresses as it goes.
 func (a *Allocator) chooseSeveral(svc lb.Service, wanted families, kept []netip.Addr) (d lb.Decision, missing need, why string) {
 	a.ledger.record(svc, kept)
 	var denials []denial
@@ -50,22 +54,25 @@ func asHolderOf(svc lb.Service, addrs []netip.Addr) lb.Service {
 	return svc
 }
 
-// bestOfEachFamily returns one address of each family, in the same order: a requested one, or else one of the requested pool, or else the first.
+// bestOfEachFamily returns one address of each family, in the same order: a requested one, or else
+// one of the requested pool, or else the first.
 func (ps *poolSet) bestOfEachFamily(svc lb.Service, addrs []netip.Addr) []netip.Addr {
 	inPool := slices.DeleteFunc(slices.Clone(addrs), func(addr netip.Addr) bool { return !ps.fitsRequestedPool(svc, addr) })
 	best := lb.FirstOfEachFamily(slices.Concat(within(addrs, svc.Request.Addresses), inPool, addrs))
 	return within(addrs, best)
 }
 
-// fitsRequestedPool reports whether the pool that a Service requests, if any, is no cause to give up an address.
+// fitsRequestedPool reports whether the pool that a Service requests, if any, is no cause to give
+// up an address.
 func (ps *poolSet) fitsRequestedPool(svc lb.Service, addr netip.Addr) bool {
 	one := []netip.Addr{addr}
 	svc.Request.Addresses = nil
 	return ps.whyNotRequested(asHolderOf(svc, one), one) == ""
 }
 
-// withSpare adds to the core of a Service as many of its current addresses as it asks for. Only addresses that stand in for missing ones may be
-// outside the requested pool. A Service never goes further beyond the limit of a pool than it is.
+// withSpare adds to the core of a Service as many of its current addresses as it asks for. Only
+// addresses that stand in for missing ones may be outside the requested pool. A Service never goes
+// further beyond the limit of a pool than it is.
 func (f *finder) withSpare(svc lb.Service, core, current []netip.Addr, standIn bool) []netip.Addr {
 	all := slices.Clone(core)
 	for _, addr := range without(current, core) {
@@ -142,7 +149,8 @@ func summarize(denials []denial) denial {
 	return why
 }
 
-// withPools sets the pool of each address of a decision. The Service has the addresses from which the decision has started.
+// withPools sets the pool of each address of a decision. The Service has the addresses from which
+// the decision has started.
 func (ps *poolSet) withPools(svc lb.Service, d lb.Decision) lb.Decision {
 	return withAddresses(d, d.Addresses, func(addr netip.Addr) lb.PoolName {
 		switch {

@@ -13,7 +13,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// The model knows one address of each family. With lists and counts, the simulation is checked against properties alone.
+// The model knows one address of each family. With lists and counts, the simulation is checked
+// against properties alone.
 func TestPropertiesOfSeveralAddresses(t *testing.T) {
 	for _, delay := range []time.Duration{0, 10 * time.Second} {
 		several, lacking := 0, 0
@@ -54,7 +55,8 @@ func (s *simulation) checkChange(svc lb.Service, before, now []netip.Addr) error
 	return nil
 }
 
-// checkAmounts checks that no Service has more than it asks for, that it says why it has less, and that it has each listed address that it can have.
+// checkAmounts checks that no Service has more than it asks for, that it says why it has less, and
+// that it has each listed address that it can have.
 func (s *simulation) checkAmounts() error {
 	for key, svc := range s.services {
 		own := s.allocator.Addresses(key)
@@ -80,7 +82,8 @@ func (s *simulation) checkAmounts() error {
 	return nil
 }
 
-// isOpenTo reports whether an address is free, and its pool would give the Service all the addresses that it lists there.
+// isOpenTo reports whether an address is free, and its pool would give the Service all the
+// addresses that it lists there.
 func (s *simulation) isOpenTo(svc lb.Service, a netip.Addr) bool {
 	return len(s.allocator.Users(a)) == 0 && slices.ContainsFunc(s.pools, func(p lb.Pool) bool {
 		listed := slices.DeleteFunc(lb.OfFamily(svc.Request.Addresses, a.Is4()), func(b netip.Addr) bool { return !p.Contains(b) })
@@ -104,7 +107,8 @@ func (s *simulation) checkRest() error {
 	return nil
 }
 
-// checkRestart checks that a new controller leaves all addresses and their order alone. It may add some, because it knows no reservations.
+// checkRestart checks that a new controller leaves all addresses and their order alone. It may add
+// some, because it knows no reservations.
 func (s *simulation) checkRestart() error {
 	var all []lb.Service
 	for _, svc := range s.inOrder() {

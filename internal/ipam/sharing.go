@@ -7,18 +7,21 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// sharing contains the conditions under which a Service shares its address. The zero value does not share.
+// sharing contains the conditions under which a Service shares its address. The zero value does not
+// share.
 type sharing struct {
 	key string
-	// podSelector is empty unless externalTrafficPolicy is Local. With Local, only nodes with Pods of the Service announce the address, so
-	// Services that share an address must select the same Pods.
+	// podSelector is empty unless externalTrafficPolicy is Local. With Local, only nodes with Pods
+	// of the Service announce the address, so Services that share an address must select the same
+	// Pods.
 	podSelector string
 	local       bool
 	ports       []lb.Port
 }
 
 func sharingOf(svc lb.Service) sharing {
-	// A Service is kept from sharing an address with itself only by its ports. Kubernetes requires some.
+	// A Service is kept from sharing an address with itself only by its ports. Kubernetes requires
+	// some.
 	if svc.Request.SharingKey == "" || len(svc.Ports) == 0 && svc.Request.Count > 1 {
 		return sharing{}
 	}
@@ -66,8 +69,8 @@ type user struct {
 // noService stands for a Service that has no address yet, in calls of users.conflict.
 var noService lb.ServiceKey
 
-// conflict returns a Service in u that cannot share its address with the given Service. It also returns the reason. If several Services
-// conflict, it returns the first by name.
+// conflict returns a Service in u that cannot share its address with the given Service. It also
+// returns the reason. If several Services conflict, it returns the first by name.
 func (u users) conflict(key lb.ServiceKey, s sharing) (other lb.ServiceKey, why string) {
 	for _, o := range u {
 		if o.key == key {
@@ -117,8 +120,8 @@ func (a *sharedAddresses) remove(addr netip.Addr, s sharing, lastUser bool) {
 	}
 }
 
-// full reports whether one of the ports of s is in use on every address. Without this check, thousands of Services with the
-// same port and key would each search all addresses.
+// full reports whether one of the ports of s is in use on every address. Without this check,
+// thousands of Services with the same port and key would each search all addresses.
 func (a *sharedAddresses) full(s sharing) bool {
 	return slices.ContainsFunc(s.ports, func(p lb.Port) bool { return a.ports[p] == len(a.addrs) })
 }

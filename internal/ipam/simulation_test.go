@@ -13,8 +13,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// simulation changes a small cluster at random: Services are created, changed and deleted, pools change, status writes
-// fail, and the controller restarts. The Allocator and the model get the same changes.
+// simulation changes a small cluster at random: Services are created, changed and deleted, pools
+// change, status writes fail, and the controller restarts. The Allocator and the model get the same
+// changes.
 type simulation struct {
 	*cluster
 	settings
@@ -45,7 +46,8 @@ func simulate(t *testing.T, runs, steps int, check func(s *simulation, e event) 
 	simulateReuse(t, 0, runs, steps, check)
 }
 
-// simulateReuse is like simulate, but sets a reuse delay in the Allocator. The model does not implement the delay.
+// simulateReuse is like simulate, but sets a reuse delay in the Allocator. The model does not
+// implement the delay.
 func simulateReuse(t *testing.T, delay time.Duration, runs, steps int, check func(s *simulation, e event) error) {
 	t.Helper()
 	simulateWith(t, settings{delay: delay}, runs, steps, check)
@@ -100,7 +102,8 @@ func (s *simulation) note(format string, args ...any) {
 	s.log = append(s.log, fmt.Sprintf(format, args...))
 }
 
-// decide assigns the Service in the Allocator and in the model. If the Service loses no address, the status write sometimes fails.
+// decide assigns the Service in the Allocator and in the model. If the Service loses no address,
+// the status write sometimes fails.
 func (s *simulation) decide(svc lb.Service) {
 	before, recorded := svc, s.allocator.Addresses(svc.Key)
 	d := s.assign(svc)
@@ -110,10 +113,12 @@ func (s *simulation) decide(svc lb.Service) {
 		s.unstable = cmp.Or(s.unstable, s.checkChange(svc, recorded, d.Addresses))
 	}
 	s.note("%s: %s", text(svc), describe(d))
-	// A Service leaves further addresses alone while it frees others for waiting Services, and may get some right after them.
+	// A Service leaves further addresses alone while it frees others for waiting Services, and may
+	// get some right after them.
 	servedLater := s.several && !slices.Equal(d.Addresses, s.allocator.Addresses(svc.Key))
-	// Check that a second decision is the same as the first. It may differ if the Service's status has addresses, but lacks an address that the
-	// Allocator had recorded for the Service, so skip the check in that case.
+	// Check that a second decision is the same as the first. It may differ if the Service's status
+	// has addresses, but lacks an address that the Allocator had recorded for the Service, so skip
+	// the check in that case.
 	if !servedLater && (len(svc.Addresses) == 0 || subset(recorded, svc.Addresses)) {
 		s.again(svc, d)
 	}
@@ -128,7 +133,8 @@ func (s *simulation) again(svc lb.Service, d lb.Decision) {
 	}
 }
 
-// assignNewlyInBoth calls decide for each Service that got addresses while it was waiting. This updates both the Allocator and the model.
+// assignNewlyInBoth calls decide for each Service that got addresses while it was waiting. This
+// updates both the Allocator and the model.
 func (s *simulation) assignNewlyInBoth() {
 	keys := s.allocator.NewlyAssigned()
 	s.note("newly assigned %v", keys)
@@ -148,7 +154,8 @@ func (s *simulation) changePools() {
 	s.decideAll()
 }
 
-// restartController simulates a restart. Sometimes, the controller makes a decision just before the restart, and does not write it to the status.
+// restartController simulates a restart. Sometimes, the controller makes a decision just before the
+// restart, and does not write it to the status.
 func (s *simulation) restartController(last lb.Service) {
 	if s.rng.Intn(2) == 0 {
 		changed := s.alter(last)

@@ -7,18 +7,21 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// A Service keeps its addresses until it gets those that it requests. Services that request each other's addresses would wait forever, so they
-// move together. They do so only if nothing can stop one of them halfway: each gets confirmed addresses that only the next one has.
+// A Service keeps its addresses until it gets those that it requests. Services that request each
+// other's addresses would wait forever, so they move together. They do so only if nothing can stop
+// one of them halfway: each gets confirmed addresses that only the next one has.
 
-// swap serves the Services that wait in a ring with this one. The caller has freed the addresses in "kept".
+// swap serves the Services that wait in a ring with this one. The caller has freed the addresses in
+// "kept".
 func (a *Allocator) swap(svc lb.Service, kept []netip.Addr) {
 	for _, partner := range a.swapPartners(svc, kept) {
 		a.serve(partner)
 	}
 }
 
-// swapPartners returns the Services that wait in a ring with this one. The first of them waits for addresses in "kept", which the caller has
-// freed, and each other one for those of the one before it. The result is empty if there is no such ring.
+// swapPartners returns the Services that wait in a ring with this one. The first of them waits for
+// addresses in "kept", which the caller has freed, and each other one for those of the one before
+// it. The result is empty if there is no such ring.
 func (a *Allocator) swapPartners(svc lb.Service, kept []netip.Addr) (partners []lb.Service) {
 	offered := without(kept, svc.Request.Addresses)
 	requested := svc.Request.Addresses

@@ -43,8 +43,9 @@ func (a *Allocator) Usage() []Usage {
 	return usage
 }
 
-// ServiceCounts returns, for each pool, the number of Services whose first address is in that pool. A Service with several addresses of
-// a family counts in each of its pools. Pools without Services are left out.
+// ServiceCounts returns, for each pool, the number of Services whose first address is in that pool.
+// A Service with several addresses of a family counts in each of its pools. Pools without Services
+// are left out.
 func (a *Allocator) ServiceCounts() map[lb.PoolName]int {
 	counts := map[lb.PoolName]int{}
 	for _, assigned := range a.ledger.assignments {
@@ -84,7 +85,8 @@ func (ps *poolSet) count(addr netip.Addr, n int64) {
 	}
 }
 
-// available returns the number of free addresses. A capacity of MaxInt64 means too many to count, and is returned unchanged.
+// available returns the number of free addresses. A capacity of MaxInt64 means too many to count,
+// and is returned unchanged.
 func available(capacity, assigned int64) int64 {
 	if capacity == math.MaxInt64 {
 		return capacity
@@ -92,8 +94,8 @@ func available(capacity, assigned int64) int64 {
 	return max(0, capacity-assigned)
 }
 
-// capacity counts the addresses that a pool can assign. Ranges of 2^62 addresses or more count as MaxInt64. The addresses of nodes stay available
-// while Services use them.
+// capacity counts the addresses that a pool can assign. Ranges of 2^62 addresses or more count as
+// MaxInt64. The addresses of nodes stay available while Services use them.
 func capacity(p lb.Pool) familyCount {
 	var n familyCount
 	if p.Nodes != nil {
@@ -139,7 +141,8 @@ func buggyIPs(r lb.Range) int64 {
 	return n
 }
 
-// buggyIPsUpTo counts the addresses that end in .0 or .255, from 0.0.0.0 up to and including the address "a".
+// buggyIPsUpTo counts the addresses that end in .0 or .255, from 0.0.0.0 up to and including the
+// address "a".
 func buggyIPsUpTo(a netip.Addr) int64 {
 	b := a.As4()
 	n := 2*(int64(b[0])<<16|int64(b[1])<<8|int64(b[2])) + 1

@@ -9,12 +9,14 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// waitingLists holds the Services that need addresses, grouped by equal needs. Only the oldest Service of a group is tried: if it cannot
-// get an address, the others in the group cannot either. The lists do not know which addresses are free: the caller says which needs can be met.
+// waitingLists holds the Services that need addresses, grouped by equal needs. Only the oldest
+// Service of a group is tried: if it cannot get an address, the others in the group cannot either.
+// The lists do not know which addresses are free: the caller says which needs can be met.
 type waitingLists struct {
 	groups   map[string]*waitingGroup
 	services map[lb.ServiceKey]*waitingService
-	// further holds the Services that wait for further addresses. Such a Service may also be in a group.
+	// further holds the Services that wait for further addresses. Such a Service may also be in a
+	// group.
 	further map[lb.ServiceKey]*furtherWait
 }
 
@@ -93,7 +95,8 @@ func (w *waitingLists) requested() map[netip.Addr]bool {
 	return inVain
 }
 
-// groupsWith returns the groups whose need matches. Requests come first, and then the group with the oldest Service.
+// groupsWith returns the groups whose need matches. Requests come first, and then the group with
+// the oldest Service.
 func (w *waitingLists) groupsWith(matches func(need) bool) (groups []*waitingGroup) {
 	for _, g := range w.groups {
 		if matches(g.need) {

@@ -43,8 +43,8 @@ func newWishes() wishes {
 	return wishes{of: map[lb.ServiceKey][]netip.Addr{}, by: map[netip.Addr][]wish{}}
 }
 
-// Expect records which addresses a Service requests or remembers, so that Services whose turn comes earlier avoid them.
-// The caller must pass the Service to Assign or Release later.
+// Expect records which addresses a Service requests or remembers, so that Services whose turn comes
+// earlier avoid them. The caller must pass the Service to Assign or Release later.
 func (a *Allocator) Expect(svc lb.Service) {
 	shown := a.ledger.shownBy(svc.Key)
 	a.ledger.recordWishes(svc)
@@ -119,7 +119,8 @@ func (ps *poolSet) rememberedBy(svc lb.Service) []netip.Addr {
 	return ps.inCurrentNetworks(svc, slices.Concat(svc.Remembered, svc.Displaced, svc.ExternalIPs))
 }
 
-// inCurrentNetworks returns former addresses of a Service in the current networks of the pools. It omits families that the Service lacks.
+// inCurrentNetworks returns former addresses of a Service in the current networks of the pools. It
+// omits families that the Service lacks.
 func (ps *poolSet) inCurrentNetworks(svc lb.Service, former []netip.Addr) (addrs []netip.Addr) {
 	wanted, _ := neededFamilies(svc)
 	for _, addr := range former {
@@ -135,8 +136,9 @@ func (ps *poolSet) inCurrentNetworks(svc lb.Service, former []netip.Addr) (addrs
 	return addrs
 }
 
-// preferred returns the addresses that a Service gets back if its pools allow them: first those that it has released recently, and then those
-// that it remembers. A remembered address yields to the reservation and to the request of another Service.
+// preferred returns the addresses that a Service gets back if its pools allow them: first those
+// that it has released recently, and then those that it remembers. A remembered address yields to
+// the reservation and to the request of another Service.
 func (f *finder) preferred(n need) []netip.Addr {
 	addrs := f.ledger.reuse.addressesOf(n.service)
 	for _, addr := range n.remembered {
@@ -149,14 +151,16 @@ func (f *finder) preferred(n need) []netip.Addr {
 	return slices.DeleteFunc(addrs, func(addr netip.Addr) bool { return f.isPaused(addr) || !f.ledger.accepts(addr, n) })
 }
 
-// isReservedForOther reports whether another Service has released an address recently, and has none in its place.
+// isReservedForOther reports whether another Service has released an address recently, and has none
+// in its place.
 func (l *ledger) isReservedForOther(addr netip.Addr, service lb.ServiceKey) bool {
 	last, isResting := l.reuse.resting[addr]
 	_, hasOther := l.assignments[last.service]
 	return isResting && last.service != service && last.service != noService && !hasOther
 }
 
-// leastWanted returns the free address of a pool that other Services wish for least, unless the demand for it is above n.tolerated.
+// leastWanted returns the free address of a pool that other Services wish for least, unless the
+// demand for it is above n.tolerated.
 func (f *finder) leastWanted(p *pool, v4 bool, n need) (netip.Addr, bool) {
 	if n.tolerated == unwanted || f.quarantine.isFull(p, v4) {
 		return netip.Addr{}, false
@@ -177,8 +181,9 @@ func (f *finder) leastWanted(p *pool, v4 bool, n need) (netip.Addr, bool) {
 	return best.addr, true
 }
 
-// awaitPool returns why a Service without an address waits for the pool of an address that it remembers, if it does. A restore may create that
-// pool after the Service, and after other pools. The duration is 0 if the wait ends with the grace period.
+// awaitPool returns why a Service without an address waits for the pool of an address that it
+// remembers, if it does. A restore may create that pool after the Service, and after other pools.
+// The duration is 0 if the wait ends with the grace period.
 func (l *ledger) awaitPool(svc lb.Service) (denial, time.Duration) {
 	knowsItsPool := l.pools.poolNamed(svc.Pool) != nil || svc.Request.Pool != ""
 	if svc.Holds() || knowsItsPool || len(svc.Request.Addresses) > 0 || len(l.pools.all) == 0 {

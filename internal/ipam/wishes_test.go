@@ -111,7 +111,8 @@ func TestARestoredServiceWaitsForItsPoolButNotForever(t *testing.T) {
 	want(t, "later", describe(n.allocator.Assign(svc)), "gets 192.0.2.2 from lan")
 }
 
-// Services and pools arrive in any order. New Services arrive among them, as soon as all old ones exist.
+// Services and pools arrive in any order. New Services arrive among them, as soon as all old ones
+// exist.
 func TestARestoreGivesEachServiceItsAddresses(t *testing.T) {
 	all := []lb.Pool{
 		pool("a", "192.0.2.1-192.0.2.6", "2001:db8::1-2001:db8::6"),

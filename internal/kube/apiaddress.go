@@ -28,8 +28,8 @@ func APIAddressPods(ctx context.Context, api client.Reader) (map[netip.Addr][]co
 	return out, err
 }
 
-// WatchAPIAddressPods calls a function whenever such a pod appears or disappears, until ctx ends. It calls setDenied with true if RBAC forbids the
-// watch, and with false when the watch is open.
+// WatchAPIAddressPods calls a function whenever such a pod appears or disappears, until ctx ends.
+// It calls setDenied with true if RBAC forbids the watch, and with false when the watch is open.
 func WatchAPIAddressPods(ctx context.Context, api client.WithWatch, changed func(), setDenied func(bool)) {
 	access.Follow(ctx, access.Selected(api, &corev1.PodList{}, apiAddressPods...), time.Second, access.Follower{
 		Event: func(e watch.Event) error {

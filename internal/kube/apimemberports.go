@@ -10,7 +10,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// apiMemberPorts returns the ports and the nodes of the pods that provide an address for the API server. Both are sorted.
+// apiMemberPorts returns the ports and the nodes of the pods that provide an address for the API
+// server. Both are sorted.
 func apiMemberPorts(byAddress map[netip.Addr][]corev1.Pod) (ports []lb.Port, nodes []lb.NodeName) {
 	for _, pods := range byAddress {
 		for _, pod := range pods {

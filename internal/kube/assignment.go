@@ -16,15 +16,17 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// The message of the condition AddressAssigned is also the record of the assigned addresses, because other programs may overwrite
-// status.loadBalancer. An annotation would not be safe: users can write it, but changing the message requires the permission for services/status.
+// The message of the condition AddressAssigned is also the record of the assigned addresses,
+// because other programs may overwrite status.loadBalancer. An annotation would not be safe: users
+// can write it, but changing the message requires the permission for services/status.
 //
 //	192.0.2.1,2001:db8::1 from pool "lan"; a note
 //	192.0.2.1 from pool "lan"; all addresses: 192.0.2.1 (lan), 198.51.100.1 (public); a note
 //
-// A controller of commit 3a6cdd68 takes all addresses from a Service whose status has two of one family. So Herald writes such a status under a
-// field manager that this controller takes for another program. It then trusts the beginning of the message, which has only the first address of each
-// family, and the Service keeps these after a rollback.
+// A controller of commit 3a6cdd68 takes all addresses from a Service whose status has two of one
+// family. So Herald writes such a status under a field manager that this controller takes for
+// another program. It then trusts the beginning of the message, which has only the first address of
+// each family, and the Service keeps these after a rollback.
 const (
 	fromPool     = " from pool "
 	separator    = "; "
@@ -33,7 +35,8 @@ const (
 	severalManager = status.Manager + "-several-addresses"
 )
 
-// AssignmentMessage returns the message of the condition AddressAssigned for a Service that has addresses.
+// AssignmentMessage returns the message of the condition AddressAssigned for a Service that has
+// addresses.
 func AssignmentMessage(d lb.Decision, note string) string {
 	message := lb.JoinAddresses(lb.FirstOfEachFamily(d.Addresses)) + fromPool + strconv.Quote(string(d.Pool))
 	if lb.HasSeveral(d.Addresses) {
@@ -53,8 +56,9 @@ func withNote(message, note string) string {
 	return message
 }
 
-// AssignmentNote returns what the condition AddressAssigned says besides the record: the note of [AssignmentMessage] or [NodeAssignmentMessage], or
-// the whole message if the Service got no address. The note is for people.
+// AssignmentNote returns what the condition AddressAssigned says besides the record: the note of
+// [AssignmentMessage] or [NodeAssignmentMessage], or the whole message if the Service got no
+// address. The note is for people.
 func AssignmentNote(svc *corev1.Service) string {
 	c := meta.FindStatusCondition(svc.Status.Conditions, AddressAssigned)
 	if c == nil {
@@ -82,7 +86,8 @@ func RivalOf(svc *corev1.Service) string {
 	return ""
 }
 
-// recordParts are the parts of the message of a condition AddressAssigned that is True. Only the note may contain a semicolon.
+// recordParts are the parts of the message of a condition AddressAssigned that is True. Only the
+// note may contain a semicolon.
 type recordParts struct{ first, all, note string }
 
 func splitRecord(message string) (parts recordParts) {
@@ -96,8 +101,9 @@ func splitRecord(message string) (parts recordParts) {
 	return parts
 }
 
-// assignmentRecord returns the message with the addresses that Herald assigned last, or "". The Service must also have the pool annotation: when
-// MetalLB takes an address away, it removes this annotation, but keeps the condition AddressAssigned.
+// assignmentRecord returns the message with the addresses that Herald assigned last, or "". The
+// Service must also have the pool annotation: when MetalLB takes an address away, it removes this
+// annotation, but keeps the condition AddressAssigned.
 func assignmentRecord(svc *corev1.Service) string {
 	if !meta.IsStatusConditionTrue(svc.Status.Conditions, AddressAssigned) || svc.Annotations[annotationAllocatedFrom] == "" {
 		return ""
@@ -119,7 +125,8 @@ func assignment(svc *corev1.Service) []netip.Addr {
 	return nil // an older version of Herald wrote the message
 }
 
-// allAssigned returns the addresses and their pools from the record of a Service with several addresses of a family. Otherwise, it returns nil.
+// allAssigned returns the addresses and their pools from the record of a Service with several
+// addresses of a family. Otherwise, it returns nil.
 func allAssigned(record string) (addrs []netip.Addr, pools []lb.PoolName) {
 	list := splitRecord(record).all
 	if list == "" {
@@ -161,14 +168,16 @@ func managerFor(want client.Object) client.FieldOwner {
 	return ""
 }
 
-// AssignmentLost reports whether another program has replaced the whole status of a Service to which Herald had assigned addresses. The
-// controller writes the condition AddressAssigned again with its next decision.
+// AssignmentLost reports whether another program has replaced the whole status of a Service to
+// which Herald had assigned addresses. The controller writes the condition AddressAssigned again
+// with its next decision.
 func AssignmentLost(svc *corev1.Service) bool {
 	return svc.Annotations[annotationAllocatedFrom] != "" && meta.FindStatusCondition(svc.Status.Conditions, AddressAssigned) == nil && overwritten(svc)
 }
 
-// overwritten reports whether the status has no addresses, or another load balancer wrote them. MetalLB does not count as another load
-// balancer, because users migrate from MetalLB to Herald and back.
+// overwritten reports whether the status has no addresses, or another load balancer wrote them.
+// MetalLB does not count as another load balancer, because users migrate from MetalLB to Herald and
+// back.
 func overwritten(svc *corev1.Service) bool {
 	return len(svc.Status.LoadBalancer.Ingress) == 0 || len(foreignIngress(svc.ManagedFields)) > 0
 }
@@ -181,8 +190,8 @@ const ingressField = `"f:ingress"`
 
 var onlyIngress = metav1.NewFieldsV1("{" + ingressField + ":{}}")
 
-// foreignIngress returns a short form of the managed fields if another load balancer wrote the addresses. Otherwise, it returns nil. The
-// caches keep only this short form.
+// foreignIngress returns a short form of the managed fields if another load balancer wrote the
+// addresses. Otherwise, it returns nil. The caches keep only this short form.
 func foreignIngress(fields []metav1.ManagedFieldsEntry) (foreign []metav1.ManagedFieldsEntry) {
 	for _, e := range fields {
 		if e.FieldsV1 == nil || !strings.Contains(e.FieldsV1.GetRawString(), ingressField) {

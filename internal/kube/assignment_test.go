@@ -105,8 +105,8 @@ func TestAnotherProgramThatWritesTheStatusIsRecognized(t *testing.T) {
 	}
 }
 
-// Users can write annotations. If a speaker trusted the pool annotation, it would announce an address that another load balancer wrote,
-// for example the address of a node.
+// Users can write annotations. If a speaker trusted the pool annotation, it would announce an
+// address that another load balancer wrote, for example the address of a node.
 func TestThePoolAnnotationIsIgnoredForAForeignAddress(t *testing.T) {
 	const address = `{"f:status":{"f:loadBalancer":{"f:ingress":{}}}}`
 	for manager, want := range map[string]lb.PoolName{"k3s": "", "herald": "blue", "controller": "blue"} {

@@ -21,12 +21,12 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// everywhere is the setting that caches a kind in all namespaces. Do not use [cache.AllNamespaces] for that: each read would then look up the
-// kind, and each list would copy all objects twice.
+// everywhere is the setting that caches a kind in all namespaces. Do not use [cache.AllNamespaces]
+// for that: each read would then look up the kind, and each list would copy all objects twice.
 var everywhere = map[string]cache.Config{}
 
-// ControllerCache returns the cache options of the controller. It caches all Services, Nodes and Namespaces. It caches other kinds only
-// in Herald's namespace.
+// ControllerCache returns the cache options of the controller. It caches all Services, Nodes and
+// Namespaces. It caches other kinds only in Herald's namespace.
 func ControllerCache(namespace string) cache.Options {
 	return cache.Options{
 		DefaultTransform:            strip,
@@ -39,8 +39,9 @@ func ControllerCache(namespace string) cache.Options {
 	}
 }
 
-// CacheOptions returns the cache options of a speaker. A speaker caches only its own status objects, not the status objects of other nodes.
-// It reads Services and EndpointSlices with a [Mirror].
+// CacheOptions returns the cache options of a speaker. A speaker caches only its own status
+// objects, not the status objects of other nodes. It reads Services and EndpointSlices with a
+// [Mirror].
 func CacheOptions(namespace string, r Reporter) cache.Options {
 	ours := map[string]cache.Config{namespace: {}}
 	own := cache.ByObject{Namespaces: ours, Field: fields.OneTermEqualSelector("metadata.name", r.Name)}
@@ -59,8 +60,9 @@ func CacheOptions(namespace string, r Reporter) cache.Options {
 	}
 }
 
-// NewCache creates the cache of a speaker, even if the CRD of a status kind is missing. When the CRD appears, the cache uses the selectors for
-// that kind. Without the selectors, the speaker would treat the objects of other nodes as its own leftovers, and delete them.
+// NewCache creates the cache of a speaker, even if the CRD of a status kind is missing. When the
+// CRD appears, the cache uses the selectors for that kind. Without the selectors, the speaker would
+// treat the objects of other nodes as its own leftovers, and delete them.
 func NewCache(cfg *rest.Config, o cache.Options) (cache.Cache, error) {
 	known := map[schema.GroupKind]*meta.RESTMapping{}
 	for object := range o.ByObject {
@@ -91,8 +93,8 @@ func (m knownKinds) RESTMapping(kind schema.GroupKind, versions ...string) (*met
 	return m.RESTMapper.RESTMapping(kind, versions...)
 }
 
-// strip removes the fields that Herald never reads. These fields make up most of an object. It also interns the strings of
-// conditions, which thousands of Services have in common.
+// strip removes the fields that Herald never reads. These fields make up most of an object. It also
+// interns the strings of conditions, which thousands of Services have in common.
 func strip(obj any) (any, error) {
 	switch o := obj.(type) {
 	case *corev1.Node:
@@ -116,8 +118,9 @@ func strip(obj any) (any, error) {
 // Intern returns a string that shares its memory with equal strings.
 func Intern[S ~string](text S) S { return unique.Make(text).Value() }
 
-// stripNode keeps only these parts of a Node: the labels, the pause tolerance, spec.unschedulable, the pod ranges, the addresses, the port of the kubelet, and the type and status of
-// each condition. It drops the heartbeat times.
+// stripNode keeps only these parts of a Node: the labels, the pause tolerance, spec.unschedulable,
+// the pod ranges, the addresses, the port of the kubelet, and the type and status of each
+// condition. It drops the heartbeat times.
 func stripNode(obj any) (any, error) {
 	if o, ok := obj.(*corev1.Node); ok {
 		conditions := make([]corev1.NodeCondition, len(o.Status.Conditions))
@@ -135,7 +138,8 @@ func stripNode(obj any) (any, error) {
 	return strip(obj)
 }
 
-// stripNodeFor is like stripNode, but keeps the beginnings of the annotations of one node. A BGPPeer may name any of them.
+// stripNodeFor is like stripNode, but keeps the beginnings of the annotations of one node. A
+// BGPPeer may name any of them.
 func stripNodeFor(own string) func(any) (any, error) {
 	return func(obj any) (any, error) {
 		o, ok := obj.(*corev1.Node)
@@ -159,8 +163,9 @@ func stripForSpeaker(obj any) (any, error) {
 	return stripEndpoints(obj)
 }
 
-// stripService keeps only the fields that decide which node announces a Service, and whose pings it answers. It drops all other annotations, because kubectl's
-// last-applied annotation is as large as the object. Of the conditions, it keeps the records that a speaker reads.
+// stripService keeps only the fields that decide which node announces a Service, and whose pings it
+// answers. It drops all other annotations, because kubectl's last-applied annotation is as large as
+// the object. Of the conditions, it keeps the records that a speaker reads.
 func stripService(obj any) (any, error) {
 	if o, ok := obj.(*corev1.Service); ok {
 		maps.DeleteFunc(o.Annotations, func(name, _ string) bool {
@@ -180,7 +185,8 @@ func stripService(obj any) (any, error) {
 	return strip(obj)
 }
 
-// recordsOf returns the conditions from which [Service] learns something that the rest of the object does not say.
+// recordsOf returns the conditions from which [Service] learns something that the rest of the
+// object does not say.
 func recordsOf(svc *corev1.Service) (records []metav1.Condition) {
 	needed := map[string]bool{HomeNodes: true, AddressAssigned: overwritten(svc) || otherPools(svc) != nil}
 	if nodePool(svc) != "" {
@@ -194,7 +200,8 @@ func recordsOf(svc *corev1.Service) (records []metav1.Condition) {
 	return records
 }
 
-// stripEndpoints keeps only the ports, and the node, the first address and the conditions of each endpoint.
+// stripEndpoints keeps only the ports, and the node, the first address and the conditions of each
+// endpoint.
 func stripEndpoints(obj any) (any, error) {
 	if o, ok := obj.(*discoveryv1.EndpointSlice); ok {
 		o.Namespace = Intern(o.Namespace)

@@ -13,13 +13,15 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// ConditionValid is a condition type of configuration objects. The condition is False while the object has a problem.
+// ConditionValid is a condition type of configuration objects. The condition is False while the
+// object has a problem.
 const ConditionValid = "Valid"
 
 // ConditionAddressesFound is a condition type of pools with nodeAddresses or followNetwork.
 const ConditionAddressesFound = "AddressesFound"
 
-// Condition is a desired condition in the status of an object. If Status is empty, SetConditions removes the condition.
+// Condition is a desired condition in the status of an object. If Status is empty, SetConditions
+// removes the condition.
 // https://github.com/kubernetes/community/blob/master/contributors/devel/sig-architecture/api-conventions.md#typical-status-properties
 type Condition struct {
 	Type    string
@@ -28,7 +30,8 @@ type Condition struct {
 	Message string
 }
 
-// SetConditions changes the conditions of a Service or of a configuration object. It does not change conditions of other types.
+// SetConditions changes the conditions of a Service or of a configuration object. It does not
+// change conditions of other types.
 func SetConditions(o client.Object, want ...Condition) {
 	all := ConditionsOf(o)
 	for _, c := range want {

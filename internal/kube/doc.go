@@ -1,27 +1,33 @@
-// Package kube is the connection to Kubernetes: it converts objects to the types of package lb, and writes statuses and events. It makes no
-// decisions about addresses or announcements. It has what several programs or control loops share, and both the writer and the reader of each
-// record in a Service. A request that only one loop sends is in the package of that loop.
+// Package kube is the connection to Kubernetes: it converts objects to the types of package lb, and
+// writes statuses and events. It makes no decisions about addresses or announcements. It has what
+// several programs or control loops share, and both the writer and the reader of each record in a
+// Service. A request that only one loop sends is in the package of that loop.
 //
-// Kubernetes is the database. Each write of a status names the version of the object that it is based on, so after a conflict the caller reads
-// the object again and decides again.
+// Kubernetes is the database. Each write of a status names the version of the object that it is
+// based on, so after a conflict the caller reads the object again and decides again.
 //
 // # Reading
 //
-//   - What do the caches keep? cache.go. informers.go reports their changes, and waits for missing CRDs.
+//   - What do the caches keep? cache.go. informers.go reports their changes, and waits for missing
+//     CRDs.
 //   - How does a speaker read Services and EndpointSlices without a cache? mirror.go and endpoints.go
-//   - What becomes of an object? objects.go for the configuration, node.go for a Node, service.go and request.go for a Service
+//   - What becomes of an object? objects.go for the configuration, node.go for a Node, service.go
+//     and request.go for a Service
 //   - What about the annotations of other load balancers? foreign.go warns about them.
 //   - Which addresses does the cluster need itself? surroundings.go, apiaddress.go and podaddresses.go
 //
 // # Writing
 //
-//   - Where is a status written? [WriteStatus] in statuswriter.go. All writers retry through the [Queue] in that file.
+//   - Where is a status written? [WriteStatus] in statuswriter.go. All writers retry through the
+//     [Queue] in that file.
 //   - What does the status of a Service say? service_status.go, conditions.go and onnodes.go
-//   - What if another program writes the same object? Package status decides when to write again. statuscontent.go tells it
-//     which fields are Herald's.
-//   - How are the addresses known after another load balancer has overwritten them? assignment.go reads them from the condition
-//     AddressAssigned. An annotation would not do: every user who may edit the Service could change it.
-//   - Where does a process report? Package reporting writes these objects. reporter.go and statusnames.go have their names and labels.
+//   - What if another program writes the same object? Package status decides when to write again.
+//     statuscontent.go tells it which fields are Herald's.
+//   - How are the addresses known after another load balancer has overwritten them? assignment.go
+//     reads them from the condition AddressAssigned. An annotation would not do: every user who may
+//     edit the Service could change it.
+//   - Where does a process report? Package reporting writes these objects. reporter.go and
+//     statusnames.go have their names and labels.
 //   - How is an EndpointSlice changed? slicepatch.go
 //   - Do the admission policies work? Package policy.
 package kube

@@ -16,7 +16,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// EndpointStore watches EndpointSlices, and keeps the endpoints of all Services: the type of a Service may change.
+// EndpointStore watches EndpointSlices, and keeps the endpoints of all Services: the type of a
+// Service may change.
 type EndpointStore struct {
 	// Read is closed when all EndpointSlices are known.
 	Read chan struct{}
@@ -24,7 +25,8 @@ type EndpointStore struct {
 	changed func(lb.ServiceKey)
 	read    func()
 
-	// serviceOf holds the name of the Service of each EndpointSlice. Only the goroutine of the watch uses it.
+	// serviceOf holds the name of the Service of each EndpointSlice. Only the goroutine of the
+	// watch uses it.
 	serviceOf map[types.NamespacedName]string
 
 	mu         sync.Mutex

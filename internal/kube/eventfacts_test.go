@@ -19,7 +19,8 @@ import (
 	"github.com/herald-lb/herald/internal/report/event"
 )
 
-// By default, client-go combines the tenth similar event and all later ones into one event without annotations.
+// By default, client-go combines the tenth similar event and all later ones into one event without
+// annotations.
 func TestSimilarEventsKeepTheirFacts(t *testing.T) {
 	const takeovers = 15
 	created := make(chan corev1.Event, takeovers+1)

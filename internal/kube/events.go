@@ -21,19 +21,19 @@ import (
 	"github.com/herald-lb/herald/internal/report/event"
 )
 
-// Events records Kubernetes events on objects. It is safe for concurrent use, and never blocks: client-go
-// drops events that come too fast.
+// Events records Kubernetes events on objects. It is safe for concurrent use, and never blocks:
+// client-go drops events that come too fast.
 type Events struct {
 	broadcaster record.EventBroadcaster
 	recorder    record.EventRecorder
 }
 
-// correlated is the size of client-go's cache for detecting repeated events. The default is 4,096 entries of 2 KiB each. A small cache is
-// enough, because Herald rarely repeats an event.
+// correlated is the size of client-go's cache for detecting repeated events. The default is 4,096
+// entries of 2 KiB each. A small cache is enough, because Herald rarely repeats an event.
 const correlated = 256
 
-// NewEvents returns a recorder that names the given component, such as "metallb-speaker", as the source of each event. It uses core/v1 Events,
-// which MetalLB's roles permit.
+// NewEvents returns a recorder that names the given component, such as "metallb-speaker", as the
+// source of each event. It uses core/v1 Events, which MetalLB's roles permit.
 func NewEvents(cfg *rest.Config, scheme *runtime.Scheme, component, node string) (*Events, error) {
 	clients, err := kubernetes.NewForConfig(cfg)
 	if err != nil {
@@ -45,8 +45,8 @@ func NewEvents(cfg *rest.Config, scheme *runtime.Scheme, component, node string)
 	return &Events{broadcaster: b, recorder: b.NewRecorder(scheme, corev1.EventSource{Component: component, Host: node})}, nil
 }
 
-// patientSink repeats a write that fails with a server error. client-go would drop the event. But etcd refuses writes while it elects a
-// leader, and that is when the events of a failover are written.
+// patientSink repeats a write that fails with a server error. client-go would drop the event. But
+// etcd refuses writes while it elects a leader, and that is when the events of a failover are written.
 type patientSink struct{ record.EventSink }
 
 var eventAttempts = wait.Backoff{Steps: 3, Duration: 500 * time.Millisecond, Factor: 2}
@@ -72,8 +72,9 @@ func isServerError(err error) bool {
 	return ok && status.Status().Code >= http.StatusInternalServerError
 }
 
-// similarity tells client-go which events are similar. From the tenth similar event on, client-go writes one combined event, which has no annotations.
-// An event with facts is therefore similar only to its own repeats. The limit on the rate of events for each object still applies.
+// similarity tells client-go which events are similar. From the tenth similar event on, client-go
+// writes one combined event, which has no annotations. An event with facts is therefore similar
+// only to its own repeats. The limit on the rate of events for each object still applies.
 func similarity(e *corev1.Event) (group, message string) {
 	group, message = record.EventAggregatorByReasonFunc(e)
 	if e.Annotations[event.Annotation] != "" {

@@ -17,7 +17,8 @@ const (
 	SharingKeyAnnotation = prefix + annotationSharingKey
 )
 
-// foreignAnnotations lists annotations of other load balancers, as their documentation names them, each with Herald's counterpart.
+// foreignAnnotations lists annotations of other load balancers, as their documentation names them,
+// each with Herald's counterpart.
 var foreignAnnotations = []struct{ name, program, counterpart string }{
 	{"kube-vip.io/loadbalancerIPs", "kube-vip", AddressesAnnotation},
 	{"lbipam.cilium.io/ips", "Cilium", AddressesAnnotation},
@@ -39,7 +40,8 @@ func ForeignSharingKey(annotations map[string]string) string {
 	return ""
 }
 
-// foreignWarnings warns about the annotations of other load balancers, unless the request to Herald says the same.
+// foreignWarnings warns about the annotations of other load balancers, unless the request to Herald
+// says the same.
 func foreignWarnings(annotations map[string]string, r lb.Request) (warnings []string) {
 	for _, foreign := range foreignAnnotations {
 		value := annotations[foreign.name]
@@ -53,7 +55,8 @@ func foreignWarnings(annotations map[string]string, r lb.Request) (warnings []st
 	return warnings
 }
 
-// adviceOn says how to tell Herald what the value of a foreign annotation means. It returns "" if the request already does.
+// adviceOn says how to tell Herald what the value of a foreign annotation means. It returns "" if
+// the request already does.
 func adviceOn(counterpart, value string, r lb.Request) string {
 	switch counterpart {
 	case SharingKeyAnnotation:

@@ -10,8 +10,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// The message of the condition HomeNodes is the record of the homes: "192.0.2.1=node-a, 192.0.2.2=node-b". Unlike an annotation, it survives
-// "kubectl replace", and users who may edit the Service cannot choose nodes with it.
+// The message of the condition HomeNodes is the record of the homes: "192.0.2.1=node-a,
+// 192.0.2.2=node-b". Unlike an annotation, it survives "kubectl replace", and users who may edit
+// the Service cannot choose nodes with it.
 
 // maxHomes limits the entries that are read.
 const maxHomes = 256

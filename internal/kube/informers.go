@@ -31,7 +31,8 @@ func OnChange(ctx context.Context, informers cache.Informers, kind client.Object
 	return err
 }
 
-// DeletedObject returns the object that an informer reports as deleted. If the watch missed the deletion, the informer wraps the object.
+// DeletedObject returns the object that an informer reports as deleted. If the watch missed the
+// deletion, the informer wraps the object.
 func DeletedObject(o any) any {
 	if missed, ok := o.(toolscache.DeletedFinalStateUnknown); ok {
 		return missed.Obj
@@ -39,11 +40,13 @@ func DeletedObject(o any) any {
 	return o
 }
 
-// crdRetry is the pause between two checks for a missing CRD. A CRD can also seem missing because the API server has just started.
+// crdRetry is the pause between two checks for a missing CRD. A CRD can also seem missing because
+// the API server has just started.
 const crdRetry = 5 * time.Second
 
-// OnChangeOnceDefined is like OnChange, but waits while the CRD of the kind is missing or the API server does not list its CRDs. It calls
-// missing() each time that it finds the CRD missing. If ctx ends first, it returns the error of ctx.
+// OnChangeOnceDefined is like OnChange, but waits while the CRD of the kind is missing or the API
+// server does not list its CRDs. It calls missing() each time that it finds the CRD missing. If ctx
+// ends first, it returns the error of ctx.
 func OnChangeOnceDefined(ctx context.Context, informers cache.Informers, kind client.Object, changed func(before, after client.Object), missing func(error)) error {
 	for {
 		switch err := OnChange(ctx, informers, kind, changed); {
@@ -58,8 +61,8 @@ func OnChangeOnceDefined(ctx context.Context, informers cache.Informers, kind cl
 	}
 }
 
-// OnEach calls look() whenever an object of the given kind is created, updated or deleted. Use it instead of OnChange if the type of change
-// does not matter.
+// OnEach calls look() whenever an object of the given kind is created, updated or deleted. Use it
+// instead of OnChange if the type of change does not matter.
 func OnEach(ctx context.Context, informers cache.Informers, kind client.Object, look func(client.Object)) error {
 	return OnChange(ctx, informers, kind, func(before, after client.Object) { look(cmp.Or(after, before)) })
 }

@@ -14,7 +14,8 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 )
 
-// informers is a fake of both cache.Informers and cache.Informer. It keeps the last handler that was added.
+// informers is a fake of both cache.Informers and cache.Informer. It keeps the last handler that
+// was added.
 type informers struct {
 	cache.Informers
 	cache.Informer

@@ -11,14 +11,16 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Backups keep annotations, but no statuses. So a Service has its last addresses in an annotation, too: "default/web=192.0.2.1,2001:db8::1".
-// The value names the Service, so that a copy of its manifest under another name remembers nothing. A second annotation of the same
-// form has the addresses that changes of pools have taken away.
+// Backups keep annotations, but no statuses. So a Service has its last addresses in an annotation,
+// too: "default/web=192.0.2.1,2001:db8::1". The value names the Service, so that a copy of its
+// manifest under another name remembers nothing. A second annotation of the same form has the
+// addresses that changes of pools have taken away.
 
 // maxLastAddresses limits the length of the annotation that is read, in bytes.
 const maxLastAddresses = 2048
 
-// remembered returns the addresses in one of the two annotations. It ignores an annotation that is not valid as a whole.
+// remembered returns the addresses in one of the two annotations. It ignores an annotation that is
+// not valid as a whole.
 func remembered(svc *corev1.Service, annotation string) []netip.Addr {
 	value := svc.Annotations[annotation]
 	name, list, found := strings.Cut(value, "=")
@@ -34,7 +36,8 @@ func remembered(svc *corev1.Service, annotation string) []netip.Addr {
 	return addrs
 }
 
-// Remember records the addresses of a decision in the annotations. A Service that waits for more addresses goes on remembering that many of the last ones.
+// Remember records the addresses of a decision in the annotations. A Service that waits for more
+// addresses goes on remembering that many of the last ones.
 func Remember(svc *corev1.Service, d lb.Decision) {
 	if d.OnNodes {
 		Forget(svc)

@@ -15,25 +15,29 @@ import (
 	"github.com/herald-lb/herald/internal/kube/access"
 )
 
-// Mirror passes the objects of one kind to functions, and keeps none of them. With thousands of objects, that needs far less memory and CPU time
-// than an informer, if the functions store only what they need.
+// Mirror passes the objects of one kind to functions, and keeps none of them. With thousands of
+// objects, that needs far less memory and CPU time than an informer, if the functions store only
+// what they need.
 type Mirror[O client.Object] struct {
 	// Set gets each new version of an object. It may keep parts of it.
 	Set func(O)
 	// Deleted gets the key of a deleted object.
 	Deleted func(types.NamespacedName)
-	// Listed is called after Set has got all objects: at the start, and after a gap in the watch. Objects that it does not name are gone.
+	// Listed is called after Set has got all objects: at the start, and after a gap in the watch.
+	// Objects that it does not name are gone.
 	Listed func(exists map[types.NamespacedName]bool)
 }
 
 // Run watches until ctx ends. The list names the kind.
 func (m Mirror[O]) Run(ctx context.Context, c client.WithWatch, kind client.ObjectList, options ...client.ListOption) {
-	// After an error, client-go would wait for up to a minute. This waits for up to 8 s, so that all nodes recover from an outage at about the same time.
+	// After an error, client-go would wait for up to a minute. This waits for up to 8 s, so that
+	// all nodes recover from an outage at about the same time.
 	retries := toolscache.ReflectorOptions{Backoff: &wait.Backoff{Duration: time.Second, Factor: 2, Jitter: 1, Steps: 3, Cap: 4 * time.Second}}
 	toolscache.NewReflectorWithOptions(ListWatch(c, kind, options...), newLike(*new(O)), mirrorStore[O](m), retries).RunWithContext(ctx)
 }
 
-// ListWatch returns the source of an informer or a reflector. Its requests wait for an unreachable API server.
+// ListWatch returns the source of an informer or a reflector. Its requests wait for an unreachable
+// API server.
 func ListWatch(c client.WithWatch, kind client.ObjectList, options ...client.ListOption) toolscache.ListerWatcher {
 	with := func(o metav1.ListOptions) []client.ListOption {
 		return append([]client.ListOption{&client.ListOptions{Raw: &o, Limit: o.Limit, Continue: o.Continue}}, options...)

@@ -22,8 +22,9 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 )
 
-// An API server that has just started does not list its CRDs yet. The cache must still use its selectors when the CRDs appear. Without the
-// selectors, a speaker would delete the status objects of other nodes, because it deletes each cached status object that it has not reported.
+// An API server that has just started does not list its CRDs yet. The cache must still use its
+// selectors when the CRDs appear. Without the selectors, a speaker would delete the status objects
+// of other nodes, because it deletes each cached status object that it has not reported.
 func TestASpeakerCachesOnlyItsOwnStatusesEvenIfTheCRDsAppearLater(t *testing.T) {
 	for resource, tc := range map[string]struct {
 		kind     client.Object

@@ -18,7 +18,8 @@ import (
 	"github.com/herald-lb/herald/internal/report"
 )
 
-// PauseTolerance is the annotation of a Node that says how long the other nodes wait for it while it is silent.
+// PauseTolerance is the annotation of a Node that says how long the other nodes wait for it while
+// it is silent.
 const PauseTolerance = prefix + "pause-tolerance"
 
 // Node converts a Node.
@@ -41,8 +42,9 @@ func Node(n *corev1.Node) lb.Node {
 	return out
 }
 
-// shortAnnotations returns the annotations of a Node other than the pause tolerance, or nil. It cuts values that are too long for an AS number.
-// So they take little memory, and most changes of a time stamp go unnoticed.
+// shortAnnotations returns the annotations of a Node other than the pause tolerance, or nil. It
+// cuts values that are too long for an AS number. So they take little memory, and most changes of a
+// time stamp go unnoticed.
 func shortAnnotations(n *corev1.Node) (out map[string]string) {
 	const longest = len("65535.65535")
 	for key, value := range n.Annotations {
@@ -69,8 +71,8 @@ func isTrue(n *corev1.Node, condition corev1.NodeConditionType) bool {
 	})
 }
 
-// SpeakerStates returns the report of each speaker, keyed by node name. It needs the Nodes because the label of a
-// ConfigurationState may hold a shortened node name.
+// SpeakerStates returns the report of each speaker, keyed by node name. It needs the Nodes because
+// the label of a ConfigurationState may hold a shortened node name.
 func SpeakerStates(states []v1beta1.ConfigurationState, nodes []corev1.Node) map[lb.NodeName]report.Node {
 	names := map[string]lb.NodeName{}
 	for i := range nodes {
@@ -86,8 +88,8 @@ func SpeakerStates(states []v1beta1.ConfigurationState, nodes []corev1.Node) map
 	return out
 }
 
-// Leaves reports whether a Node is about to shut down: it is cordoned (for example by kubectl drain) or not Ready (for example during a
-// shutdown by its kubelet).
+// Leaves reports whether a Node is about to shut down: it is cordoned (for example by kubectl
+// drain) or not Ready (for example during a shutdown by its kubelet).
 func Leaves(n *corev1.Node) bool {
 	return n.Spec.Unschedulable || slices.ContainsFunc(n.Status.Conditions, func(c corev1.NodeCondition) bool {
 		return c.Type == corev1.NodeReady && c.Status != corev1.ConditionTrue
@@ -98,8 +100,9 @@ func Leaves(n *corev1.Node) bool {
 // and IP families. Its agent ignores it, and passes the connections to Envoy on the same node.
 var ciliumPlaceholder = netip.MustParseAddr("192.192.192.192")
 
-// Endpoints converts the EndpointSlices of a Service. An endpoint can serve if it is ready (the default), or if it is
-// terminating and still serving (KEP-1672). Kubernetes does not forward traffic to host names (address type FQDN).
+// Endpoints converts the EndpointSlices of a Service. An endpoint can serve if it is ready (the
+// default), or if it is terminating and still serving (KEP-1672). Kubernetes does not forward
+// traffic to host names (address type FQDN).
 //
 // A placeholder counts for both IP families. Its copy for IPv6 comes last, so that all other
 // endpoints keep their index.

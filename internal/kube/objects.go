@@ -29,7 +29,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Scheme returns a scheme with the kinds that Herald uses. A scheme with all Kubernetes kinds would take 3 MB.
+// Scheme returns a scheme with the kinds that Herald uses. A scheme with all Kubernetes kinds would
+// take 3 MB.
 func Scheme() *runtime.Scheme {
 	s := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
@@ -41,8 +42,9 @@ func Scheme() *runtime.Scheme {
 	return s
 }
 
-// Configuration reads the configuration of the speaker on a node, without the Secrets that BGPPeers refer to. If the node name is empty, it
-// reads the configuration of the controller, which also includes the Namespaces.
+// Configuration reads the configuration of the speaker on a node, without the Secrets that BGPPeers
+// refer to. If the node name is empty, it reads the configuration of the controller, which also
+// includes the Namespaces.
 func Configuration(ctx context.Context, r client.Reader, namespace string, node lb.NodeName) (config.Objects, error) {
 	var (
 		pools       v1beta1.IPAddressPoolList
@@ -74,8 +76,8 @@ func Configuration(ctx context.Context, r client.Reader, namespace string, node 
 	return o, nil
 }
 
-// AwaitReadable waits until this process may list the given kinds. If RBAC forbids listing or a CRD is missing, it calls denied() one time.
-// It returns false if ctx ends first.
+// AwaitReadable waits until this process may list the given kinds. If RBAC forbids listing or a CRD
+// is missing, it calls denied() one time. It returns false if ctx ends first.
 func AwaitReadable(ctx context.Context, r client.Reader, namespace string, denied func(), lists ...client.ObjectList) bool {
 	return access.Await(ctx, func(ctx context.Context) error {
 		for _, list := range lists {
@@ -87,7 +89,8 @@ func AwaitReadable(ctx context.Context, r client.Reader, namespace string, denie
 	}, denied)
 }
 
-// List fills the lists. It lists Nodes and Namespaces in the whole cluster, and other kinds in one namespace.
+// List fills the lists. It lists Nodes and Namespaces in the whole cluster, and other kinds in one
+// namespace.
 func List(ctx context.Context, r client.Reader, namespace string, lists ...client.ObjectList) error {
 	for _, list := range lists {
 		var in client.InNamespace
@@ -103,10 +106,12 @@ func List(ctx context.Context, r client.Reader, namespace string, lists ...clien
 	return nil
 }
 
-// FromWatchCache lets the API server answer a list from its memory. That is faster, and works while etcd elects a leader.
+// FromWatchCache lets the API server answer a list from its memory. That is faster, and works while
+// etcd elects a leader.
 //
-// An API server fills that cache only at the first request for a CRD. Meanwhile, it reads a list with a limit and without selectors from etcd,
-// and tells all other clients to come back in a second (KEP-4568). No list reaches this limit.
+// An API server fills that cache only at the first request for a CRD. Meanwhile, it reads a list
+// with a limit and without selectors from etcd, and tells all other clients to come back in a
+// second (KEP-4568). No list reaches this limit.
 func FromWatchCache() client.ListOption {
 	return &client.ListOptions{Limit: math.MaxInt32, Raw: &metav1.ListOptions{ResourceVersion: "0"}}
 }

@@ -11,8 +11,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// A Service with the addresses of nodes records its pool in the condition NodeAddresses, and lacks the annotation ip-allocated-from-pool. Speakers
-// of commit 197dc21 would announce the addresses of a Service with that annotation.
+// A Service with the addresses of nodes records its pool in the condition NodeAddresses, and lacks
+// the annotation ip-allocated-from-pool. Speakers of commit 197dc21 would announce the addresses of
+// a Service with that annotation.
 
 // SetNodeAddresses sets the addresses of nodes in the status of a Service, and records their pool.
 func SetNodeAddresses(svc *corev1.Service, addrs []netip.Addr, pool lb.PoolName) {
@@ -26,8 +27,8 @@ func NodeAssignmentMessage(pool lb.PoolName, note string) string {
 	return withNote("the addresses of the nodes of pool "+strconv.Quote(string(pool)), note)
 }
 
-// nodePool returns the pool whose nodes have the ports of a Service, or "". The record is outdated if the controller of commit 197dc21 has assigned
-// another address after a rollback.
+// nodePool returns the pool whose nodes have the ports of a Service, or "". The record is outdated
+// if the controller of commit 197dc21 has assigned another address after a rollback.
 func nodePool(svc *corev1.Service) lb.PoolName {
 	if c := meta.FindStatusCondition(svc.Status.Conditions, NodeAddresses); c != nil && assignment(svc) == nil {
 		return lb.PoolName(c.Message)

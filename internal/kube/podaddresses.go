@@ -11,7 +11,8 @@ import (
 	"github.com/herald-lb/herald/internal/config"
 )
 
-// The addresses of pods come from the first sampledSlices EndpointSlices, and there are at most sampledPods of them.
+// The addresses of pods come from the first sampledSlices EndpointSlices, and there are at most
+// sampledPods of them.
 const sampledSlices, sampledPods = 100, 1000
 
 // addPodAddresses sets the addresses of some pods. It keeps the former ones if it cannot read.

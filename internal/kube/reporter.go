@@ -8,7 +8,8 @@ import (
 // LabelNodeName is the label of a speaker's ConfigurationState that names its node.
 const LabelNodeName = "metallb.io/node-name"
 
-// Reporter describes a process that writes a ConfigurationState. Name, Condition and FieldManager have the same values as in MetalLB.
+// Reporter describes a process that writes a ConfigurationState. Name, Condition and FieldManager
+// have the same values as in MetalLB.
 type Reporter struct {
 	// Name of the ConfigurationState: "controller" or "speaker-NODE".
 	Name string

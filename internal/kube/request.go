@@ -46,7 +46,8 @@ func ownRequest(svc *corev1.Service) lb.Request {
 	return r
 }
 
-// parseCount parses the number of addresses of each family, which includes the listed ones. It returns 0 for an empty text.
+// parseCount parses the number of addresses of each family, which includes the listed ones. It
+// returns 0 for an empty text.
 func parseCount(text string, listed []netip.Addr) (int, error) {
 	text = lb.TrimBlank(text)
 	if text == "" {
@@ -68,7 +69,8 @@ func mostOfOneFamily(addrs []netip.Addr) int {
 
 // withAddresses adds to a request the addresses in the annotation or in spec.loadBalancerIP.
 func withAddresses(r lb.Request, addresses, inSpec string) lb.Request {
-	// An empty annotation counts as not set: a template produces an empty annotation when its value is missing.
+	// An empty annotation counts as not set: a template produces an empty annotation when its value
+	// is missing.
 	annotated := lb.TrimBlank(addresses) != ""
 	field := prefix + annotationAddresses
 	switch {
@@ -89,7 +91,8 @@ func withAddresses(r lb.Request, addresses, inSpec string) lb.Request {
 	return r
 }
 
-// annotation reads an annotation under either prefix. If the legacy prefix is used, it adds the annotation's name to r.Deprecated.
+// annotation reads an annotation under either prefix. If the legacy prefix is used, it adds the
+// annotation's name to r.Deprecated.
 func annotation(svc *corev1.Service, name string, r *lb.Request) (string, bool) {
 	legacy, hasLegacy := svc.Annotations[legacyPrefix+name]
 	if hasLegacy {
@@ -101,8 +104,9 @@ func annotation(svc *corev1.Service, name string, r *lb.Request) (string, bool) 
 	return legacy, hasLegacy
 }
 
-// ParseAddresses parses the addresses that a Service asks for: up to [lb.MaxAddresses] of each IP family, separated by commas. It also
-// accepts spellings with only one meaning: other separators, a list in brackets as templates print it, and the suffix /32 or /128.
+// ParseAddresses parses the addresses that a Service asks for: up to [lb.MaxAddresses] of each IP
+// family, separated by commas. It also accepts spellings with only one meaning: other separators, a
+// list in brackets as templates print it, and the suffix /32 or /128.
 func ParseAddresses(text string) ([]netip.Addr, error) {
 	var out []netip.Addr
 	for part := range strings.FieldsFuncSeq(text, isSeparator) {
@@ -166,13 +170,15 @@ func unknownAnnotations(annotations map[string]string) (warnings []string) {
 	return lb.FirstWarnings(warnings)
 }
 
-// resemblesPrefix reports whether a domain starts with "metallb", give or take one letter. Two letters would include metal3.io.
+// resemblesPrefix reports whether a domain starts with "metallb", give or take one letter. Two
+// letters would include metal3.io.
 func resemblesPrefix(domain string) bool {
 	label, _, _ := strings.Cut(domain, ".")
 	return levenshtein.ComputeDistance(strings.ToLower(label), "metallb") <= 1
 }
 
-// similarAnnotation returns the annotation that differs from a name least, and only in case and a few letters, or "".
+// similarAnnotation returns the annotation that differs from a name least, and only in case and a
+// few letters, or "".
 func similarAnnotation(name string) string {
 	distance := func(known string) int {
 		return levenshtein.ComputeDistance(strings.ToLower(name), strings.ToLower(known))

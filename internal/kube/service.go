@@ -18,7 +18,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// The annotations of a Service. Users may also set them with the prefix metallb.universe.tf/. If both forms are set, the metallb.io/ form takes precedence.
+// The annotations of a Service. Users may also set them with the prefix metallb.universe.tf/. If
+// both forms are set, the metallb.io/ form takes precedence.
 const (
 	prefix       = "metallb.io/"
 	legacyPrefix = "metallb.universe.tf/"
@@ -35,8 +36,8 @@ func Key(svc metav1.Object) lb.ServiceKey {
 	return lb.ServiceKey{Namespace: svc.GetNamespace(), Name: svc.GetName()}
 }
 
-// Handled reports whether Herald handles a Service. The Service must be a LoadBalancer with the given loadBalancerClass. If the given class
-// is empty, the Service must have no class (KEP-1959).
+// Handled reports whether Herald handles a Service. The Service must be a LoadBalancer with the
+// given loadBalancerClass. If the given class is empty, the Service must have no class (KEP-1959).
 func Handled(svc *corev1.Service, class string) bool {
 	if svc.Spec.Type != corev1.ServiceTypeLoadBalancer {
 		return false
@@ -47,10 +48,12 @@ func Handled(svc *corev1.Service, class string) bool {
 	return class != "" && *svc.Spec.LoadBalancerClass == class
 }
 
-// Created estimates the creation time of a Service, given the time when this process first saw the Service. Kubernetes stores only whole
-// seconds. The result is never too early, and less than a second too late.
+// Created estimates the creation time of a Service, given the time when this process first saw the
+// Service. Kubernetes stores only whole seconds. The result is never too early, and less than a
+// second too late.
 func Created(svc *corev1.Service, seen time.Time) time.Time {
-	// The result keeps the monotonic reading of the argument "seen". A later jump of the clock then cannot make a duration negative.
+	// The result keeps the monotonic reading of the argument "seen". A later jump of the clock then
+	// cannot make a duration negative.
 	return seen.Add(min(0, svc.CreationTimestamp.Add(time.Second).Sub(seen)))
 }
 
@@ -120,7 +123,8 @@ func Unassigned(svc *corev1.Service) []netip.Addr {
 	return slices.DeleteFunc(Ingress(svc), func(a netip.Addr) bool { return slices.Contains(held, a) })
 }
 
-// isForeign reports whether the status shows an address or a host name of another load balancer, and Herald has assigned no address.
+// isForeign reports whether the status shows an address or a host name of another load balancer,
+// and Herald has assigned no address.
 func isForeign(svc *corev1.Service) bool {
 	notRecorded := svc.Annotations[annotationAllocatedFrom] == "" || assignment(svc) == nil && len(foreignIngress(svc.ManagedFields)) > 0
 	return len(svc.Status.LoadBalancer.Ingress) > 0 && notRecorded
@@ -148,8 +152,8 @@ func sourceRanges(svc *corev1.Service) (out []netip.Prefix) {
 	return out
 }
 
-// Held returns the addresses in the status of a Service. If another program has overwritten them, it returns the addresses that Herald assigned.
-// The addresses of nodes do not count.
+// Held returns the addresses in the status of a Service. If another program has overwritten them,
+// it returns the addresses that Herald assigned. The addresses of nodes do not count.
 func Held(svc *corev1.Service) []netip.Addr {
 	if nodePool(svc) != "" {
 		return nil
@@ -180,7 +184,8 @@ func parseable(texts []string) []netip.Addr {
 	return out
 }
 
-// RecordedPools returns the pool names that are recorded in Services, without duplicates. These pools may no longer exist.
+// RecordedPools returns the pool names that are recorded in Services, without duplicates. These
+// pools may no longer exist.
 func RecordedPools(ctx context.Context, cache client.Reader) ([]string, error) {
 	var list corev1.ServiceList
 	if err := cache.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {

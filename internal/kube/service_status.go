@@ -11,21 +11,26 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// The types of the conditions that Herald sets in the status of Services. Other controllers may set other types.
+// The types of the conditions that Herald sets in the status of Services. Other controllers may set
+// other types.
 const (
 	// AddressAssigned: the Service has an address.
 	AddressAssigned = prefix + "AddressAssigned"
 	// Announced: at least one node announces that address.
 	Announced = prefix + "Announced"
-	// AddressConflict: something else uses an address that the Service has or requests. The condition exists only in this case.
+	// AddressConflict: something else uses an address that the Service has or requests. The
+	// condition exists only in this case.
 	AddressConflict = prefix + "AddressConflict"
-	// NodeAddresses: the Service has its ports on the addresses of nodes. The message is the name of the pool. The condition exists only in this case.
+	// NodeAddresses: the Service has its ports on the addresses of nodes. The message is the name
+	// of the pool. The condition exists only in this case.
 	NodeAddresses = prefix + "NodeAddresses"
-	// HomeNodes: the layer 2 addresses of the Service are spread over nodes. The message is the record of [lb.Homes]. The condition exists only in this case.
+	// HomeNodes: the layer 2 addresses of the Service are spread over nodes. The message is the
+	// record of [lb.Homes]. The condition exists only in this case.
 	HomeNodes = prefix + "HomeNodes"
 )
 
-// SetAddresses sets the addresses in the status of a Service, and the name of their pool in an annotation.
+// SetAddresses sets the addresses in the status of a Service, and the name of their pool in an
+// annotation.
 func SetAddresses(svc *corev1.Service, addrs []netip.Addr, pool lb.PoolName) {
 	setIngress(svc, addrs)
 	if meta.RemoveStatusCondition(&svc.Status.Conditions, NodeAddresses) {
@@ -47,7 +52,8 @@ func setIngress(svc *corev1.Service, addrs []netip.Addr) {
 	}
 }
 
-// records reports whether an ingress entry equals the entry that SetAddresses writes for the address. A missing ipMode means VIP.
+// records reports whether an ingress entry equals the entry that SetAddresses writes for the
+// address. A missing ipMode means VIP.
 func records(in corev1.LoadBalancerIngress, a netip.Addr) bool {
 	return in.IP == a.String() && in.Hostname == "" && (in.IPMode == nil || *in.IPMode == corev1.LoadBalancerIPModeVIP)
 }

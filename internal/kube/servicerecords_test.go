@@ -11,7 +11,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Services cannot get fields, so Herald parses two of their conditions. Released versions have stored these texts, and read them after a rollback.
+// Services cannot get fields, so Herald parses two of their conditions. Released versions have
+// stored these texts, and read them after a rollback.
 
 func TestTheFormatOfAddressAssignedIsFixed(t *testing.T) {
 	v4, v6 := netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("2001:db8::1")

@@ -12,7 +12,8 @@ import (
 // SliceController is the manager of the EndpointSlices that Kubernetes derives from pods.
 const SliceController = "endpointslice-controller.k8s.io"
 
-// PatchOperation is a part of a JSON patch. Unlike a merge patch, that keeps the fields of an endpoint that this program does not know.
+// PatchOperation is a part of a JSON patch. Unlike a merge patch, that keeps the fields of an
+// endpoint that this program does not know.
 type PatchOperation struct {
 	Op    string `json:"op"`
 	Path  string `json:"path"`

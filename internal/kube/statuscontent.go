@@ -13,8 +13,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// ContentOf returns a JSON text of the fields that Herald writes, without timestamps. Other programs may write the other fields of a Service. The
-// text contains the UID, because a recreated object needs a new status.
+// ContentOf returns a JSON text of the fields that Herald writes, without timestamps. Other
+// programs may write the other fields of a Service. The text contains the UID, because a recreated
+// object needs a new status.
 func ContentOf(o client.Object) string {
 	part := writable(o).DeepCopyObject().(client.Object)
 	part.SetResourceVersion("")
@@ -39,7 +40,8 @@ func ContentOf(o client.Object) string {
 	return string(text)
 }
 
-// AddressContentOf returns the part of the content that [SetAddresses] writes to a Service, and "" for other objects.
+// AddressContentOf returns the part of the content that [SetAddresses] writes to a Service, and ""
+// for other objects.
 func AddressContentOf(o client.Object) string {
 	svc, ok := o.(*corev1.Service)
 	if !ok {

@@ -24,8 +24,9 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// WriteStatus writes the status and the annotations of "want" in one request, and returns the stored object. It fails with a conflict if the
-// stored object is newer than the argument "before". If RBAC denies the patch, as MetalLB's roles do, WriteStatus sends an update instead.
+// WriteStatus writes the status and the annotations of "want" in one request, and returns the
+// stored object. It fails with a conflict if the stored object is newer than the argument "before".
+// If RBAC denies the patch, as MetalLB's roles do, WriteStatus sends an update instead.
 func WriteStatus[O client.Object](ctx context.Context, c client.Client, before, want O) (O, error) {
 	patch, err := client.MergeFromWithOptions(writable(before), client.MergeFromWithOptimisticLock{}).Data(writable(want))
 	if err != nil {
@@ -48,8 +49,8 @@ func WriteStatus[O client.Object](ctx context.Context, c client.Client, before, 
 	return stored, err
 }
 
-// withWholeStatus adds the unchanged fields of the status to a merge patch. Without these fields, the first patch of a status would
-// omit counters that are 0, and the CRD requires all counters.
+// withWholeStatus adds the unchanged fields of the status to a merge patch. Without these fields,
+// the first patch of a status would omit counters that are 0, and the CRD requires all counters.
 func withWholeStatus[O client.Object](patch []byte, want O) ([]byte, error) {
 	whole, err := json.Marshal(writable(want))
 	if err != nil {
@@ -70,7 +71,8 @@ func withWholeStatus[O client.Object](patch []byte, want O) ([]byte, error) {
 	return json.Marshal(changes)
 }
 
-// writable returns the part of an object that WriteStatus changes. Computing the patch from whole Services would take several times as long.
+// writable returns the part of an object that WriteStatus changes. Computing the patch from whole
+// Services would take several times as long.
 func writable[O client.Object](o O) O {
 	part := newLike(o)
 	part.SetResourceVersion(o.GetResourceVersion())
@@ -85,7 +87,8 @@ func SameStatus(a, b client.Object) bool {
 	return maps.Equal(a.GetAnnotations(), b.GetAnnotations()) && equality.Semantic.DeepEqual(status(a), status(b))
 }
 
-// CopyStatus returns a Service whose status and annotations may be changed. It shares everything else with svc.
+// CopyStatus returns a Service whose status and annotations may be changed. It shares everything
+// else with svc.
 func CopyStatus(svc *corev1.Service) *corev1.Service {
 	out := *svc
 	out.Annotations = maps.Clone(svc.Annotations)
@@ -100,16 +103,18 @@ func newLike[O client.Object](o O) O {
 	return reflect.New(reflect.TypeOf(o).Elem()).Interface().(O)
 }
 
-// Queue holds the keys of objects to reconcile. It contains each key once, and only one worker at a time handles a key.
+// Queue holds the keys of objects to reconcile. It contains each key once, and only one worker at a
+// time handles a key.
 type Queue[K comparable] struct {
 	workqueue.TypedRateLimitingInterface[K]
 	// expected reports whether an error is normal. Run does not log such errors.
 	expected func(error) bool
 }
 
-// NewQueue returns a Queue that retries after 5 ms, then after twice as long each time, up to 15 s. client-go's default goes
-// up to 1000 s, which would leave a status wrong for a quarter of an hour after the API server is back.
-// The Queue does not log errors that come from a stale version: see [IsOutdated].
+// NewQueue returns a Queue that retries after 5 ms, then after twice as long each time, up to 15 s.
+// client-go's default goes up to 1000 s, which would leave a status wrong for a quarter of an hour
+// after the API server is back. The Queue does not log errors that come from a stale version: see
+// [IsOutdated].
 func NewQueue[K comparable]() Queue[K] { return newQueue[K](5*time.Millisecond, IsOutdated) }
 
 func newQueue[K comparable](firstRetry time.Duration, expected func(error) bool) Queue[K] {
@@ -147,8 +152,9 @@ func (q Queue[K]) Run(ctx context.Context, workers int, handle func(context.Cont
 	running.Wait()
 }
 
-// KeepWritten runs a [Queue] whose only key is the given name. It calls write() at the start and after each signal, until ctx ends.
-// It logs all errors. The first retry comes one second after an error.
+// KeepWritten runs a [Queue] whose only key is the given name. It calls write() at the start and
+// after each signal, until ctx ends. It logs all errors. The first retry comes one second after an
+// error.
 func KeepWritten(ctx context.Context, name string, changed wake.Signal, write func(context.Context) (time.Duration, error), l log.Logger) {
 	q := newQueue[string](time.Second, func(error) bool { return false })
 	var signals sync.WaitGroup
@@ -165,17 +171,19 @@ func KeepWritten(ctx context.Context, name string, changed wake.Signal, write fu
 	q.Run(ctx, 1, func(ctx context.Context, _ string) (time.Duration, error) { return write(ctx) }, l)
 }
 
-// IsOutdated reports whether a write failed because the cache did not show the latest version of the object, or because this replica is
-// not the leader (leader.ErrNotLeading is a conflict, too).
+// IsOutdated reports whether a write failed because the cache did not show the latest version of
+// the object, or because this replica is not the leader (leader.ErrNotLeading is a conflict, too).
 func IsOutdated(err error) bool {
 	return apierrors.IsConflict(err) || apierrors.IsNotFound(err) || apierrors.IsAlreadyExists(err)
 }
 
-// MaxLag is how long a cache may take to show a write of this process. After that, the cached object counts as current even if its version is
-// older, because restoring etcd from a backup lowers the versions.
+// MaxLag is how long a cache may take to show a write of this process. After that, the cached
+// object counts as current even if its version is older, because restoring etcd from a backup
+// lowers the versions.
 const MaxLag = 30 * time.Second
 
-// OwnWrites tracks the writes of this process that the cache does not show yet. The zero value is empty.
+// OwnWrites tracks the writes of this process that the cache does not show yet. The zero value is
+// empty.
 type OwnWrites struct {
 	mu      sync.Mutex
 	written map[types.NamespacedName]ownWrite
@@ -204,8 +212,9 @@ func (w *OwnWrites) Forget(key types.NamespacedName) {
 	delete(w.written, key)
 }
 
-// Pending reports whether the cache shows a version that is older than this process's last write. The informer normally reports the newer
-// version. After a restore of etcd, that version never arrives, so the caller has to check again after [MaxLag].
+// Pending reports whether the cache shows a version that is older than this process's last write.
+// The informer normally reports the newer version. After a restore of etcd, that version never
+// arrives, so the caller has to check again after [MaxLag].
 func (w *OwnWrites) Pending(cached client.Object) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -223,7 +232,8 @@ func (w *OwnWrites) Observe(cached client.Object) {
 	}
 }
 
-// isNewerThan reports whether the cached object is an earlier version of the written one. After [MaxLag], it never is.
+// isNewerThan reports whether the cached object is an earlier version of the written one. After
+// [MaxLag], it never is.
 func (w ownWrite) isNewerThan(cached client.Object) bool {
 	if w.uid != cached.GetUID() || time.Since(w.at) >= MaxLag {
 		return false

@@ -85,7 +85,8 @@ func TestSetAddressesChangesOnlyWhatDiffers(t *testing.T) {
 // request is a request that reached the API server.
 type request struct{ Method, Path, Type, Body string }
 
-// apiServer answers with the given HTTP status codes in order, and records the requests. With status 200, it returns the request body as the stored object.
+// apiServer answers with the given HTTP status codes in order, and records the requests. With
+// status 200, it returns the request body as the stored object.
 func apiServer(t *testing.T, statuses ...int) (client.Client, *[]request) {
 	t.Helper()
 	var seen []request
@@ -169,7 +170,8 @@ func TestAStatusIsWrittenInOnePatch(t *testing.T) {
 	}
 }
 
-// The CRD requires the counters of a pool. A plain diff against an empty status would omit the counters that are 0.
+// The CRD requires the counters of a pool. A plain diff against an empty status would omit the
+// counters that are 0.
 func TestAPatchContainsTheWholeStatus(t *testing.T) {
 	var sent map[string]map[string]any
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -18,8 +18,8 @@ import (
 	"github.com/herald-lb/herald/internal/report"
 )
 
-// AddReports sets what the speakers report about their nodes. "ready" has an entry for each node. A node keeps its former Host while it has no
-// report, as during a restart of its speaker.
+// AddReports sets what the speakers report about their nodes. "ready" has an entry for each node. A
+// node keeps its former Host while it has no report, as during a restart of its speaker.
 func AddReports(s *config.Surroundings, reports map[lb.NodeName]report.Node, ready map[lb.NodeName]bool) {
 	former := s.Hosts
 	s.Gateways = nil
@@ -68,9 +68,10 @@ func networksOf(links report.Links, host lb.Host) (out []lb.Network) {
 	return out
 }
 
-// AddControlPlane sets the addresses of the API server and of some pods, and the ranges of cluster IPs. It keeps the former values of what it cannot read.
-// Clusters before Kubernetes 1.33 have no ServiceCIDRs: only the cluster IPs of the API server are known there.
-// The result tells whether the pods that provide an address for the API server were read.
+// AddControlPlane sets the addresses of the API server and of some pods, and the ranges of cluster
+// IPs. It keeps the former values of what it cannot read. Clusters before Kubernetes 1.33 have no
+// ServiceCIDRs: only the cluster IPs of the API server are known there. The result tells whether
+// the pods that provide an address for the API server were read.
 func AddControlPlane(ctx context.Context, s *config.Surroundings, api client.Reader) (membersRead bool) {
 	const name = "kubernetes"
 	var endpoints discoveryv1.EndpointSliceList

@@ -8,13 +8,15 @@ import (
 	"unicode"
 )
 
-// ParseAddress parses an address that a user wrote, and reports whether it is valid. An address with a zone is invalid.
+// ParseAddress parses an address that a user wrote, and reports whether it is valid. An address
+// with a zone is invalid.
 func ParseAddress(text string) (netip.Addr, bool) {
 	a, err := netip.ParseAddr(TrimBlank(text))
 	return a.Unmap(), err == nil && a.Zone() == ""
 }
 
-// TrimBlank removes spaces and invisible characters from both ends of a text. Text that was copied from a web page often has them.
+// TrimBlank removes spaces and invisible characters from both ends of a text. Text that was copied
+// from a web page often has them.
 func TrimBlank(text string) string {
 	return strings.TrimFunc(text, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
 }
@@ -22,7 +24,8 @@ func TrimBlank(text string) string {
 // leadingZero matches an IPv4 address with a number such as 010.
 var leadingZero = regexp.MustCompile(`^([0-9]+\.){0,3}0[0-9]`)
 
-// AddressHint returns ": " and the reason why a text is not an address. It returns "" if the mistake is not a common one.
+// AddressHint returns ": " and the reason why a text is not an address. It returns "" if the
+// mistake is not a common one.
 func AddressHint(text string) string {
 	text = TrimBlank(text)
 	if strings.Count(text, ".") == 3 && leadingZero.MatchString(text) {
@@ -42,7 +45,8 @@ func AddressHint(text string) string {
 	return ""
 }
 
-// FirstWarnings keeps the first few warnings, and counts the others. A list or a map in an object can have very many mistakes.
+// FirstWarnings keeps the first few warnings, and counts the others. A list or a map in an object
+// can have very many mistakes.
 func FirstWarnings(warnings []string) []string {
 	const limit = 5
 	if len(warnings) <= limit {

@@ -1,6 +1,7 @@
 package lb
 
-// AddressUse says for what the cluster needs an address. The zero value means that it does not need the address.
+// AddressUse says for what the cluster needs an address. The zero value means that it does not need
+// the address.
 type AddressUse struct {
 	Kind UseKind
 	// Of names the node, the BGPPeer or the network, if the kind has one.
@@ -22,7 +23,8 @@ const (
 	UsedByPeer
 	UsedForNetwork
 	UsedForBroadcast
-	// ProvidedForAPIServer is an address that Herald provides. No pool may assign it: two nodes would answer for it.
+	// ProvidedForAPIServer is an address that Herald provides. No pool may assign it: two nodes
+	// would answer for it.
 	ProvidedForAPIServer
 )
 

@@ -9,12 +9,15 @@ import (
 // Announcement means that this node answers ARP and NDP for an address now.
 type Announcement struct {
 	Address netip.Addr
-	// Links are the names of the links on which the node may answer, sorted. Nil means all usable links.
+	// Links are the names of the links on which the node may answer, sorted. Nil means all usable
+	// links.
 	Links []string
 	Role  Role
-	// Bursts counts the bursts of this node for the address. With the role Owner, each change starts another burst.
+	// Bursts counts the bursts of this node for the address. With the role Owner, each change
+	// starts another burst.
 	Bursts uint32
-	// StandInFor names the node whose MAC address is given out, unless that is this node. Usually, that node's speaker is gone for a moment.
+	// StandInFor names the node whose MAC address is given out, unless that is this node. Usually,
+	// that node's speaker is gone for a moment.
 	StandInFor NodeName
 }
 
@@ -24,9 +27,11 @@ type Role uint8
 const (
 	// Owner answers all requests, and sends gratuitous frames to redirect all clients.
 	Owner Role = iota
-	// QuietOwner answers all requests, but sends no gratuitous frames: they would move the clients of other nodes.
+	// QuietOwner answers all requests, but sends no gratuitous frames: they would move the clients
+	// of other nodes.
 	QuietOwner
-	// PreviousOwner answers only unicast requests. These requests come from clients that already know the MAC address of this node.
+	// PreviousOwner answers only unicast requests. These requests come from clients that already
+	// know the MAC address of this node.
 	PreviousOwner
 )
 
@@ -52,7 +57,8 @@ func sameLinks(a, b []string) bool {
 	return (a == nil) == (b == nil) && slices.Equal(a, b)
 }
 
-// String returns "192.0.2.1 on eth0,eth1" or "192.0.2.1 on all links". It appends the role unless it is Owner, and the absent node if there is one.
+// String returns "192.0.2.1 on eth0,eth1" or "192.0.2.1 on all links". It appends the role unless
+// it is Owner, and the absent node if there is one.
 func (a Announcement) String() string {
 	links := "all links"
 	if a.Links != nil {

@@ -7,20 +7,23 @@ import (
 	"strings"
 )
 
-// The pods that provide the address of the API server are in APIAddressNamespace, and have the label APIAddressLabel with the value "true". Their
-// annotation with the same key holds the address, because the value of a label cannot hold an IPv6 address.
+// The pods that provide the address of the API server are in APIAddressNamespace, and have the
+// label APIAddressLabel with the value "true". Their annotation with the same key holds the
+// address, because the value of a label cannot hold an IPv6 address.
 const (
 	APIAddressNamespace = "kube-system"
 	APIAddressLabel     = "metallb.io/api-server-address"
 )
 
-// APIAddressCommand is the first argument that makes the speaker's program provide the address of the API server.
+// APIAddressCommand is the first argument that makes the speaker's program provide the address of
+// the API server.
 const APIAddressCommand = "api-server-address"
 
 // APIAddressUse describes such an address in messages.
 const APIAddressUse = "the address that Herald provides for the API server"
 
-// APIAddressUnknown says why the controller assigns no new addresses: any of them could be that of the API server.
+// APIAddressUnknown says why the controller assigns no new addresses: any of them could be that of
+// the API server.
 const APIAddressUnknown = "cannot read from the pods in kube-system which address the API server has"
 
 // ParseAPIAddress parses an address for the API server.
@@ -38,8 +41,10 @@ func ParseAPIAddress(text string) (netip.Addr, error) {
 // APIAddressPortUse describes the result of [APIAddressPorts] in NodePool.Reserved.
 const APIAddressPortUse = "the address of the API server"
 
-// APIAddressPorts returns the ports of its node that a member with these arguments names. The arguments are the one place that is right in each
-// manifest, also in an edited one. A containerPort would not do: on the host network, it collides with the hostPort of the program behind the port.
+// APIAddressPorts returns the ports of its node that a member with these arguments names. The
+// arguments are the one place that is right in each manifest, also in an edited one. A
+// containerPort would not do: on the host network, it collides with the hostPort of the program
+// behind the port.
 func APIAddressPorts(args []string) (ports []Port) {
 	protocols := map[string][]string{"api-server-port": {"TCP"}, "extra-ports": {"TCP"}, "gossip-port": {"TCP", "UDP"}, "port": {"TCP"}}
 	for i, arg := range args {

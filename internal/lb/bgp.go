@@ -18,7 +18,8 @@ type Peer struct {
 	Nodes []NodeName
 
 	ASNumbers
-	// MyASNFrom is set if each node has its own AS number. MyASN is then 0 until a node has looked up its number.
+	// MyASNFrom is set if each node has its own AS number. MyASN is then 0 until a node has looked
+	// up its number.
 	MyASNFrom ASNSource
 	Remote
 	// Gateways is set if each node finds its routers. Remote then has no address: see [Peer.At].
@@ -51,13 +52,16 @@ type Peer struct {
 
 // Remote says how a node reaches a router.
 type Remote struct {
-	// Address is the address of the router. An unnumbered session has no configured address: Peer.Address is then unset, and
-	// SessionState.Address is unset until the node has learned the router's address.
+	// Address is the address of the router. An unnumbered session has no configured address:
+	// Peer.Address is then unset, and SessionState.Address is unset until the node has learned the
+	// router's address.
 	Address netip.Addr
-	// Interface is the link of an unnumbered session. The node learns the router's link-local address on this link.
+	// Interface is the link of an unnumbered session. The node learns the router's link-local
+	// address on this link.
 	Interface string
 	Port      uint16
-	// IsGateway means that the node has found the router in its default routes. A link-local gateway has both Address and Interface.
+	// IsGateway means that the node has found the router in its default routes. A link-local
+	// gateway has both Address and Interface.
 	IsGateway bool
 	// VRF is the VRF device to which the socket is bound, or empty.
 	VRF string
@@ -71,24 +75,27 @@ type ASNumbers struct {
 	LocalASN uint32
 	// ASN is the AS number of the router. If it is 0, DynamicASN applies.
 	ASN uint32
-	// DynamicASN selects the accepted AS numbers of the router: "internal" accepts the AS number of the nodes, and
-	// "external" accepts any other number.
+	// DynamicASN selects the accepted AS numbers of the router: "internal" accepts the AS number of
+	// the nodes, and "external" accepts any other number.
 	DynamicASN DynamicASN
 }
 
 // Timers are the timers of a session.
 type Timers struct {
-	// HoldTime is the proposed hold time: 0 for none, or at least 3 s, in whole seconds (RFC 4271, section 4.2).
+	// HoldTime is the proposed hold time: 0 for none, or at least 3 s, in whole seconds (RFC 4271,
+	// section 4.2).
 	HoldTime time.Duration
 	// KeepaliveTime is at most HoldTime. 0 means a third of the negotiated hold time.
 	KeepaliveTime time.Duration
-	// ConnectTime is the pause between connection attempts: 1 s to 65535 s. With 0, the pause grows (backoff).
+	// ConnectTime is the pause between connection attempts: 1 s to 65535 s. With 0, the pause grows
+	// (backoff).
 	ConnectTime time.Duration
 }
 
 // Restart holds the settings for graceful restart.
 type Restart struct {
-	// GracefulRestart makes the router keep the routes during a restart, for RestartTime at most (RFC 4724).
+	// GracefulRestart makes the router keep the routes during a restart, for RestartTime at most
+	// (RFC 4724).
 	GracefulRestart bool
 	RestartTime     time.Duration
 	// RestartNotification extends GracefulRestart to sessions that end with a NOTIFICATION (RFC 8538).
@@ -103,13 +110,15 @@ func (p Peer) Internal() bool {
 	return p.DynamicASN == InternalASN || p.DynamicASN == "" && p.ASN == p.EffectiveASN()
 }
 
-// InOwnAS reports whether the router is in an AS of the nodes: MyASN or LocalASN. Such a router may be several hops away without MultiHop, even if
-// LocalASN makes the session external. MetalLB refuses ebgpMultiHop if peerASN equals myASN, so its users cannot have set it.
+// InOwnAS reports whether the router is in an AS of the nodes: MyASN or LocalASN. Such a router may
+// be several hops away without MultiHop, even if LocalASN makes the session external. MetalLB
+// refuses ebgpMultiHop if peerASN equals myASN, so its users cannot have set it.
 func (p Peer) InOwnAS() bool { return p.Internal() || p.DynamicASN == "" && p.ASN == p.MyASN }
 
-// CarriesFamily reports whether the session carries routes of the address's family. Dual-stack and unnumbered sessions
-// carry both families. Other sessions carry only the family of the router's address. If the nodes find their routers, the result says
-// whether any of their sessions can carry the family.
+// CarriesFamily reports whether the session carries routes of the address's family. Dual-stack and
+// unnumbered sessions carry both families. Other sessions carry only the family of the router's
+// address. If the nodes find their routers, the result says whether any of their sessions can carry
+// the family.
 func (p Peer) CarriesFamily(a netip.Addr) bool {
 	if p.Gateways != nil {
 		return p.DualStack || p.Gateways.mayCarry(a)
@@ -117,7 +126,8 @@ func (p Peer) CarriesFamily(a netip.Addr) bool {
 	return p.DualStack || p.Interface != "" || p.Address.Is4() == a.Is4()
 }
 
-// Carries reports whether the session with a peer carries routes of the address's family. It returns true if the peer is unknown.
+// Carries reports whether the session with a peer carries routes of the address's family. It
+// returns true if the peer is unknown.
 func (c Config) Carries(peer PeerName, a netip.Addr) bool {
 	i := slices.IndexFunc(c.Peers, func(p Peer) bool { return p.Name == peer })
 	return i < 0 || c.Peers[i].CarriesFamily(a)
@@ -131,7 +141,8 @@ func FamilyOf(a netip.Addr) string {
 	return "IPv6"
 }
 
-// DynamicASN says whether a router is internal or external. It applies if the router's AS number is not configured.
+// DynamicASN says whether a router is internal or external. It applies if the router's AS number is
+// not configured.
 type DynamicASN string
 
 // The values of spec.dynamicASN.
@@ -157,10 +168,12 @@ func (s Secret) GoString() string { return s.String() }
 // MarshalText returns the placeholder for encoders.
 func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// BGPAdvertisement is a rule: the selected nodes advertise the addresses of the selected pools to the selected peers, with these attributes.
+// BGPAdvertisement is a rule: the selected nodes advertise the addresses of the selected pools to
+// the selected peers, with these attributes.
 type BGPAdvertisement struct {
 	Name string
-	// Pools lists the selected pools, sorted. It includes invalid and deleted pools, because Services may still have their addresses.
+	// Pools lists the selected pools, sorted. It includes invalid and deleted pools, because
+	// Services may still have their addresses.
 	Pools []PoolName
 	// Nodes lists the selected nodes, sorted.
 	Nodes []NodeName
@@ -168,7 +181,8 @@ type BGPAdvertisement struct {
 	Peers []PeerName
 	// ServiceSelectors match the labels of Services. If the list is empty, all Services match.
 	ServiceSelectors Selectors
-	// AggregationLength and AggregationLengthV6 are the prefix lengths of the routes: 1 to 32 and 0 to 128.
+	// AggregationLength and AggregationLengthV6 are the prefix lengths of the routes: 1 to 32 and 0
+	// to 128.
 	AggregationLength   int
 	AggregationLengthV6 int
 	Attributes          Attributes
@@ -178,7 +192,8 @@ type BGPAdvertisement struct {
 	UsesTerminating bool
 	// RelaysTooBig lets the nodes pass the ICMP error "packet too big" to each other.
 	RelaysTooBig bool
-	// LongestPrepend is the highest [Attributes.Prepend] of all advertisements, including those for other nodes.
+	// LongestPrepend is the highest [Attributes.Prepend] of all advertisements, including those for
+	// other nodes.
 	LongestPrepend int
 }
 
@@ -205,23 +220,28 @@ func (a BGPAdvertisement) Prefix(addr netip.Addr) netip.Prefix {
 
 // Attributes are the path attributes of a route.
 type Attributes struct {
-	// LocalPref is sent in internal sessions only. If it is 0, the session sends 100, because the attribute is mandatory (RFC 4271, section 5.1.5).
+	// LocalPref is sent in internal sessions only. If it is 0, the session sends 100, because the
+	// attribute is mandatory (RFC 4271, section 5.1.5).
 	LocalPref uint32
 	// MED is the MULTI_EXIT_DISC. If it is nil, no MED is sent.
 	MED *uint32
-	// Prepend is the number of extra copies of the AS number in the path: 0 to 10, or 11 for the last choice.
+	// Prepend is the number of extra copies of the AS number in the path: 0 to 10, or 11 for the
+	// last choice.
 	Prepend int
 	// Communities are sorted and distinct (RFC 1997).
 	Communities []Community
 	// LargeCommunities are sorted and distinct (RFC 8092).
 	LargeCommunities []LargeCommunity
-	// Weight is the share of the traffic that this node should get, relative to the weights of other nodes. If it is 0, no weight is sent.
+	// Weight is the share of the traffic that this node should get, relative to the weights of
+	// other nodes. If it is 0, no weight is sent.
 	Weight int
-	// Backup means that routers should use the route only if no node has a better one. The route gets the ORIGIN INCOMPLETE: unlike MED and
-	// LOCAL_PREF, routers compare that in all kinds of sessions (RFC 4271, section 9.1.2.2).
+	// Backup means that routers should use the route only if no node has a better one. The route
+	// gets the ORIGIN INCOMPLETE: unlike MED and LOCAL_PREF, routers compare that in all kinds of
+	// sessions (RFC 4271, section 9.1.2.2).
 	Backup bool
-	// Terminating means that the endpoints behind the route terminate. The route gets the community GRACEFUL_SHUTDOWN. That community is not
-	// in Communities, because a route for several Services has all their communities, but terminates only if all of them do.
+	// Terminating means that the endpoints behind the route terminate. The route gets the community
+	// GRACEFUL_SHUTDOWN. That community is not in Communities, because a route for several Services
+	// has all their communities, but terminates only if all of them do.
 	Terminating bool
 }
 
@@ -241,8 +261,9 @@ func (a Attributes) SentCommunities() []Community {
 	return SortedSet(append(slices.Clone(a.Communities), GracefulShutdown))
 }
 
-// Conflict compares the BGPAdvertisement fields on which two advertisements of one route must agree. It returns the name of the first field that
-// differs, and both values. Without a conflict, field is "".
+// Conflict compares the BGPAdvertisement fields on which two advertisements of one route must
+// agree. It returns the name of the first field that differs, and both values. Without a conflict,
+// field is "".
 func (a Attributes) Conflict(o Attributes) (field string, value, other uint32) {
 	switch {
 	case a.LocalPref != o.LocalPref:
@@ -256,8 +277,8 @@ func (a Attributes) Conflict(o Attributes) (field string, value, other uint32) {
 // Community is a standard community with the AS number in the upper half (RFC 1997).
 type Community uint32
 
-// GracefulShutdown is the community of routes that will be withdrawn soon. Routers move traffic to other routes while the
-// marked routes still work (RFC 8326, section 4).
+// GracefulShutdown is the community of routes that will be withdrawn soon. Routers move traffic to
+// other routes while the marked routes still work (RFC 8326, section 4).
 const GracefulShutdown Community = 65535 << 16
 
 // LargeCommunity is a large community (RFC 8092, section 3).
@@ -300,29 +321,32 @@ type SessionState struct {
 	DownReason Reason
 	// LastError describes the last failure. It keeps its value when the session is up again.
 	LastError string
-	// Problem says why the current BGPPeer is invalid; the session then uses the last valid version. Notice is a remark on a valid BGPPeer.
-	// Both may be empty.
+	// Problem says why the current BGPPeer is invalid; the session then uses the last valid
+	// version. Notice is a remark on a valid BGPPeer. Both may be empty.
 	Problem, Notice string
-	// Advertised is the number of prefixes that this node has advertised to the router. Pending is the number of prefixes that this node
-	// still has to send.
+	// Advertised is the number of prefixes that this node has advertised to the router. Pending is
+	// the number of prefixes that this node still has to send.
 	Advertised, Pending int
-	// OmittedFamily is "IPv4" or "IPv6" if the router gets no route of that family. Either the router does not accept the family, or the
-	// node has no next hop for it.
+	// OmittedFamily is "IPv4" or "IPv6" if the router gets no route of that family. Either the
+	// router does not accept the family, or the node has no next hop for it.
 	OmittedFamily string
 	// Negotiated is the zero value unless the session is established.
 	Negotiated Negotiated
 	// NodeASN is the AS number from [Peer.MyASNFrom], or 0.
 	NodeASN uint32
-	// GatewayFamily is "IPv4" or "IPv6" if the router is a gateway, and the session carries only that family.
+	// GatewayFamily is "IPv4" or "IPv6" if the router is a gateway, and the session carries only
+	// that family.
 	GatewayFamily string
 	// BFD is the state of the BFD session with the router; nil if there is none.
 	BFD *BFDState
-	// ListenProblem says why the node cannot accept connections from the router although [Peer.Passive] is set. It is empty otherwise.
+	// ListenProblem says why the node cannot accept connections from the router although
+	// [Peer.Passive] is set. It is empty otherwise.
 	ListenProblem string
-	// Doubt says why the speaker cannot rule out that another program on the node wants a session with the same router. It may be empty.
+	// Doubt says why the speaker cannot rule out that another program on the node wants a session
+	// with the same router. It may be empty.
 	Doubt string
-	// Withheld is true until the speaker has found that no other program has the session with the router. BFD must not run then: the router
-	// would tie the other program's session to it.
+	// Withheld is true until the speaker has found that no other program has the session with the
+	// router. BFD must not run then: the router would tie the other program's session to it.
 	Withheld bool
 	Messages SessionMessages
 }
@@ -337,7 +361,8 @@ type Negotiated struct {
 	RestartNotification bool
 }
 
-// SessionName identifies a session among those of one node. It is the name of the peer, followed by the address of the router if that is a gateway.
+// SessionName identifies a session among those of one node. It is the name of the peer, followed by
+// the address of the router if that is a gateway.
 type SessionName string
 
 // SessionName returns the name of the session with the peer.

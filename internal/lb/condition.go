@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// InCamelCase returns a reason in the spelling that conditions use: "NoMatchingPool" for noMatchingPool.
+// InCamelCase returns a reason in the spelling that conditions use: "NoMatchingPool" for
+// noMatchingPool.
 func (r Reason) InCamelCase() string {
 	words := strings.Fields(string(r))
 	for i, w := range words {
@@ -14,10 +15,12 @@ func (r Reason) InCamelCase() string {
 	return strings.Join(words, "")
 }
 
-// longestMessage is the maximum length of a metav1.Condition message, in characters. A text of at most this many bytes always fits.
+// longestMessage is the maximum length of a metav1.Condition message, in characters. A text of at
+// most this many bytes always fits.
 const longestMessage = 32768
 
-// Lines joins lines into a text that fits into the message of a condition. If the text is too long, it ends with the number of omitted lines.
+// Lines joins lines into a text that fits into the message of a condition. If the text is too long,
+// it ends with the number of omitted lines.
 func Lines(beginning string, lines []string) string {
 	if text := beginning + strings.Join(lines, "\n"); len(text) <= longestMessage {
 		return text

@@ -8,11 +8,13 @@ import (
 	"time"
 )
 
-// Config is the valid part of what users configured. Names are resolved, and selectors are evaluated. All lists except Pool.Ranges are sorted.
+// Config is the valid part of what users configured. Names are resolved, and selectors are
+// evaluated. All lists except Pool.Ranges are sorted.
 type Config struct {
 	// Pools is sorted by priority (ascending, 0 last), then by name.
 	Pools []Pool
-	// PoolsIncomplete means that a pool is missing from Pools because it has never been valid. An address outside all valid pools may belong to that pool.
+	// PoolsIncomplete means that a pool is missing from Pools because it has never been valid. An
+	// address outside all valid pools may belong to that pool.
 	PoolsIncomplete  bool
 	L2Advertisements []L2Advertisement
 	// Peers includes those of other nodes. A speaker has the passwords from Secrets only for its own.
@@ -20,7 +22,8 @@ type Config struct {
 	// BGPAdvertisements has a further entry with the same name for each pool to which an
 	// advertisement applies only on some of its nodes.
 	BGPAdvertisements []BGPAdvertisement
-	// UnusedPeers and UnusedAdvertisements only explain why a Service is not announced. Speakers leave them empty.
+	// UnusedPeers and UnusedAdvertisements only explain why a Service is not announced. Speakers
+	// leave them empty.
 	UnusedPeers, UnusedAdvertisements []Unused
 }
 
@@ -72,7 +75,8 @@ type Pool struct {
 	Followed []Followed
 	// Nodes is set if the pool offers the addresses of nodes. It has no ranges then.
 	Nodes *NodePool
-	// Omitted describes the addresses that would come from Followed or Nodes, but belong to other pools.
+	// Omitted describes the addresses that would come from Followed or Nodes, but belong to other
+	// pools.
 	Omitted []string
 	// AutoAssign allows assignment to Services that do not request this pool.
 	AutoAssign bool
@@ -80,10 +84,12 @@ type Pool struct {
 	AvoidBuggyIPs bool
 	// ServiceAllocation reserves the pool for some Services. Nil allows all Services.
 	ServiceAllocation *ServiceAllocation
-	// ClusterAddresses holds the addresses in the ranges that the cluster depends on, each with its use. See [Pool.Withholds].
+	// ClusterAddresses holds the addresses in the ranges that the cluster depends on, each with its
+	// use. See [Pool.Withholds].
 	ClusterAddresses      map[netip.Addr]AddressUse
 	AllowClusterAddresses bool
-	// Paused stops the assignment of new addresses from the ranges: see [APIAddressUnknown]. Services keep their addresses.
+	// Paused stops the assignment of new addresses from the ranges: see [APIAddressUnknown].
+	// Services keep their addresses.
 	Paused bool
 	// IgnoreConflicts turns off the search for other machines that use the addresses.
 	IgnoreConflicts bool
@@ -115,7 +121,8 @@ func (p Pool) Describe() (out []string) {
 	return out
 }
 
-// Withholds reports whether the pool assigns an address to no Service, although a Service that has it may keep it.
+// Withholds reports whether the pool assigns an address to no Service, although a Service that has
+// it may keep it.
 func (p Pool) Withholds(a netip.Addr) bool {
 	use := p.ClusterAddresses[a]
 	if use.Kind == ProvidedForAPIServer || use.Refusal != "" {
@@ -131,7 +138,8 @@ func (p Pool) DetectsConflicts(a netip.Addr) bool {
 
 // ServiceAllocation selects the Services that a pool is reserved for.
 type ServiceAllocation struct {
-	// Priority orders reserved pools: the pool with the lowest value is tried first. Pools with 0 are tried last.
+	// Priority orders reserved pools: the pool with the lowest value is tried first. Pools with 0
+	// are tried last.
 	Priority int
 	// AnyNamespace is true if the user set neither namespaces nor namespaceSelectors.
 	AnyNamespace bool
@@ -158,8 +166,8 @@ func (p Pool) Contains(a netip.Addr) bool {
 // Excludes reports whether the pool never assigns the address, even if it is in a range.
 func (p Pool) Excludes(a netip.Addr) bool { return p.AvoidBuggyIPs && IsBuggyIP(a) }
 
-// IsBuggyIP reports whether an IPv4 address ends in .0 or .255. Some clients treat such an address as a network or broadcast address, and
-// refuse to connect.
+// IsBuggyIP reports whether an IPv4 address ends in .0 or .255. Some clients treat such an address
+// as a network or broadcast address, and refuse to connect.
 func IsBuggyIP(a netip.Addr) bool {
 	if !a.Is4() {
 		return false
@@ -187,10 +195,12 @@ func (r Range) Overlaps(o Range) bool {
 // String returns "first-last".
 func (r Range) String() string { return r.First.String() + "-" + r.Last.String() }
 
-// L2Advertisement is a rule: the selected nodes announce the addresses of the selected pools with ARP and NDP, on the permitted links.
+// L2Advertisement is a rule: the selected nodes announce the addresses of the selected pools with
+// ARP and NDP, on the permitted links.
 type L2Advertisement struct {
 	Name string
-	// Pools lists the selected pools, sorted. It includes invalid and deleted pools, because Services may still have their addresses.
+	// Pools lists the selected pools, sorted. It includes invalid and deleted pools, because
+	// Services may still have their addresses.
 	Pools []PoolName
 	// Nodes lists the selected nodes, sorted.
 	Nodes []NodeName
@@ -200,8 +210,8 @@ type L2Advertisement struct {
 	ServiceSelectors Selectors
 	// Preferences add to the score of nodes in the election.
 	Preferences []Preference
-	// After an address has moved, some clients still use the previous owner's MAC address. DrainTime is how long that node serves these clients.
-	// Nil means the speakers' default.
+	// After an address has moved, some clients still use the previous owner's MAC address.
+	// DrainTime is how long that node serves these clients. Nil means the speakers' default.
 	DrainTime *time.Duration
 }
 
@@ -217,11 +227,14 @@ type Preference struct {
 type Node struct {
 	Name   NodeName
 	Labels map[string]string
-	// Annotations has only the beginning of long values. A speaker knows only the annotations of its own node, and the controller none.
+	// Annotations has only the beginning of long values. A speaker knows only the annotations of
+	// its own node, and the controller none.
 	Annotations map[string]string
-	// NetworkUnavailable is the Node condition of the same name. Cloud and network controllers set this condition.
+	// NetworkUnavailable is the Node condition of the same name. Cloud and network controllers set
+	// this condition.
 	NetworkUnavailable bool
-	// Excluded means that the node has the label node.kubernetes.io/exclude-from-external-load-balancers.
+	// Excluded means that the node has the label
+	// node.kubernetes.io/exclude-from-external-load-balancers.
 	Excluded bool
 	// Cordoned means that the node is unschedulable, for example after kubectl drain.
 	Cordoned bool

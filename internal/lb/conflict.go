@@ -13,7 +13,8 @@ type Conflict struct {
 	Node NodeName
 }
 
-// Quarantined is an address that the controller does not assign, because another machine has answered a probe.
+// Quarantined is an address that the controller does not assign, because another machine has
+// answered a probe.
 type Quarantined struct {
 	Conflict
 	Since, LastSeen time.Time
@@ -46,7 +47,8 @@ const ARPPingPause = 550 * time.Millisecond
 type ProbeResult struct {
 	ID   uint64
 	Used []Conflict
-	// Proxies are the MAC addresses of machines that answer for every address. Their answers do not count.
+	// Proxies are the MAC addresses of machines that answer for every address. Their answers do not
+	// count.
 	Proxies []string
 	// Progress is about a newer request, whose frames wait for the budget of the link.
 	Progress ProbeProgress
@@ -58,7 +60,8 @@ type ProbeProgress struct{ ID, Count uint64 }
 const (
 	// MaxProbes limits the addresses in a ProbeRequest.
 	MaxProbes = 128
-	// SingleService is the number of addresses of a Service with one of each family. More addresses are probed like those of many Services.
+	// SingleService is the number of addresses of a Service with one of each family. More addresses
+	// are probed like those of many Services.
 	SingleService = 2
 	// MaxConflicts limits the conflicts that one speaker reports.
 	MaxConflicts = 256
@@ -79,7 +82,8 @@ func (c Conflict) String() string { return c.Address.String() + " is used by " +
 type Query struct {
 	Address netip.Addr
 	Link    string
-	// InUse means that clients may use the address. Such a query is never duplicate address detection, whose answer changes the caches of all hosts.
+	// InUse means that clients may use the address. Such a query is never duplicate address
+	// detection, whose answer changes the caches of all hosts.
 	InUse bool
 }
 
@@ -88,14 +92,16 @@ type Round struct {
 	ID      uint64
 	Pace    Pace
 	Queries []Query
-	// Newcomers are the addresses that the node has probed for a single new Service. Their bursts have to share the budget with the probes.
+	// Newcomers are the addresses that the node has probed for a single new Service. Their bursts
+	// have to share the budget with the probes.
 	Newcomers []netip.Addr
 }
 
 // Listening says which frames of other machines a node needs.
 type Listening struct {
-	// Addresses are those for which it needs claims and answers. Reserved is the part of them that no node announces. The node answers
-	// probes for these, so that no other machine takes them. Both are sorted.
+	// Addresses are those for which it needs claims and answers. Reserved is the part of them that
+	// no node announces. The node answers probes for these, so that no other machine takes them.
+	// Both are sorted.
 	Addresses, Reserved []netip.Addr
 }
 

@@ -8,7 +8,8 @@ import (
 // minFrameLimit leaves room for pings and for something else.
 const minFrameLimit, maxFrameLimit = 4, 100_000
 
-// FrameLimit is the number of unrequested frames that a link may send in any second. Zero means that urgent frames have no limit. It is a [flag.Value].
+// FrameLimit is the number of unrequested frames that a link may send in any second. Zero means
+// that urgent frames have no limit. It is a [flag.Value].
 type FrameLimit int
 
 // FrameLimitUsage describes a flag of this type.

@@ -21,12 +21,13 @@ type Gateway struct {
 type GatewayRule struct {
 	// Within lists the networks that a gateway must be in.
 	Within []netip.Prefix
-	// Created is the time when the BGPPeer was created. If two rules find the same router, the older one has the session.
+	// Created is the time when the BGPPeer was created. If two rules find the same router, the
+	// older one has the session.
 	Created time.Time
 }
 
-// Admits reports whether a gateway is within the networks. Every host can advertise itself as a link-local gateway, so only a link-local
-// network admits one, and ::/0 does not.
+// Admits reports whether a gateway is within the networks. Every host can advertise itself as a
+// link-local gateway, so only a link-local network admits one, and ::/0 does not.
 func (r GatewayRule) Admits(gateway netip.Addr) bool {
 	return slices.ContainsFunc(r.Within, func(network netip.Prefix) bool {
 		return network.Contains(gateway.WithZone("")) && IsLinkLocalIPv6(network.Addr()) == IsLinkLocalIPv6(gateway)
@@ -42,7 +43,8 @@ func (r GatewayRule) mayCarry(a netip.Addr) bool {
 // IsLinkLocalIPv6 reports whether an address is in fe80::/10.
 func IsLinkLocalIPv6(a netip.Addr) bool { return a.Is6() && a.IsLinkLocalUnicast() }
 
-// At returns the peer with one gateway as its router. A session with a link-local gateway is unnumbered.
+// At returns the peer with one gateway as its router. A session with a link-local gateway is
+// unnumbered.
 func (p Peer) At(gateway netip.Addr) Peer {
 	p.Gateways = nil
 	p.IsGateway = true

@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// Homes records the node that should announce each address of a Service over layer 2. The address that got its home last comes last.
+// Homes records the node that should announce each address of a Service over layer 2. The address
+// that got its home last comes last.
 type Homes []AddressOwner
 
 // Of returns the home of an address, or "".

@@ -39,7 +39,8 @@ func SortedSet[T cmp.Ordered](values []T) []T {
 // maxNames is the number of names that a message shows from a long list.
 const maxNames = 5
 
-// JoinNames lists names for a message: "node-a, node-b". For a long list, it returns the first five names and a count: "and 7 more".
+// JoinNames lists names for a message: "node-a, node-b". For a long list, it returns the first five
+// names and a count: "and 7 more".
 func JoinNames[N any](names []N) string {
 	first, more := FirstNames(names)
 	if more == 0 {

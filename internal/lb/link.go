@@ -14,25 +14,29 @@ type Link struct {
 	Index int
 	// MAC is the hardware address in the node's answers.
 	MAC net.HardwareAddr
-	// Addrs are the addresses with their prefix lengths, sorted. Addresses that may soon be gone are at the end.
+	// Addrs are the addresses with their prefix lengths, sorted. Addresses that may soon be gone
+	// are at the end.
 	Addrs []netip.Prefix
-	// Preferred lists the addresses whose preferred lifetime has not ended (RFC 4862 section 5.5.4), sorted. Unlike Addrs, it includes those that the
-	// kernel still checks for duplicates: their network is known already.
+	// Preferred lists the addresses whose preferred lifetime has not ended (RFC 4862 section
+	// 5.5.4), sorted. Unlike Addrs, it includes those that the kernel still checks for duplicates:
+	// their network is known already.
 	Preferred []netip.Prefix
-	// ARP means that IPv4 addresses can be announced here: the link is up, has carrier, supports broadcast and ARP, and
-	// is not a port of another link.
+	// ARP means that IPv4 addresses can be announced here: the link is up, has carrier, supports
+	// broadcast and ARP, and is not a port of another link.
 	ARP bool
-	// NDP means that IPv6 addresses can be announced here: the link meets the conditions for ARP, and has a link-local address.
-	// Without a link-local address, the kernel does not use IPv6 on the link.
+	// NDP means that IPv6 addresses can be announced here: the link meets the conditions for ARP,
+	// and has a link-local address. Without a link-local address, the kernel does not use IPv6 on
+	// the link.
 	NDP bool
-	// Bonded means that the link is a bond, or sends through a bond. A bond drops packets for a moment when one of its ports fails.
+	// Bonded means that the link is a bond, or sends through a bond. A bond drops packets for a
+	// moment when one of its ports fails.
 	Bonded bool
 	// BondPort means that the link is a port of a bond.
 	BondPort bool
 	// VRF is the VRF device that the link is in, or that the link is. It is empty for the default VRF.
 	VRF string
-	// UnusableReason says why neither ARP nor NDP is possible, such as "down", "no carrier", "port of bridge br0" or
-	// "excluded by ^veth.*". It is empty otherwise.
+	// UnusableReason says why neither ARP nor NDP is possible, such as "down", "no carrier",
+	// "port of bridge br0" or "excluded by ^veth.*". It is empty otherwise.
 	UnusableReason string
 }
 

@@ -2,7 +2,8 @@ package lb
 
 import "net"
 
-// MAC is an Ethernet address. Unlike a [net.HardwareAddr], it can be compared, and can be the key of a map.
+// MAC is an Ethernet address. Unlike a [net.HardwareAddr], it can be compared, and can be the key
+// of a map.
 type MAC [6]byte
 
 // MACOf converts a hardware address. The result is zero if that is not an Ethernet address.

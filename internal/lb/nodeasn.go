@@ -5,7 +5,8 @@ import (
 	"strconv"
 )
 
-// ASNSource names the label or the annotation that holds the AS number of a node. At most one field is set.
+// ASNSource names the label or the annotation that holds the AS number of a node. At most one field
+// is set.
 type ASNSource struct{ Label, Annotation string }
 
 // IsSet reports whether there is a source.

@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// NodePool is the part of a pool that offers the nodes' own addresses. Its Services get ports on these addresses.
+// NodePool is the part of a pool that offers the nodes' own addresses. Its Services get ports on
+// these addresses.
 type NodePool struct {
 	// Addresses are sorted by node.
 	Addresses []NodeAddress
@@ -23,8 +24,8 @@ type NodePool struct {
 type NodeAddress struct {
 	Node    NodeName
 	Address netip.Addr
-	// Inner is the InternalIP to which a router translates Address. kube-proxy sees only this address, so a Service has to list both.
-	// It is invalid if the node has Address itself.
+	// Inner is the InternalIP to which a router translates Address. kube-proxy sees only this
+	// address, so a Service has to list both. It is invalid if the node has Address itself.
 	Inner netip.Addr
 	// Unsure means that no speaker has told whether a router translates the address.
 	Unsure bool
@@ -69,8 +70,9 @@ func (r PortRange) Contains(p Port) bool {
 	return (r.Protocol == "" || r.Protocol == p.Protocol) && r.First <= p.Number && p.Number <= r.Last
 }
 
-// CommonPorts returns the ports that the nodes of most clusters need. kube-proxy would send their traffic to the pods of a Service instead, also
-// the traffic between nodes. A new entry needs OnlyNew: otherwise, an upgrade would take the port from a running Service.
+// CommonPorts returns the ports that the nodes of most clusters need. kube-proxy would send their
+// traffic to the pods of a Service instead, also the traffic between nodes. A new entry needs
+// OnlyNew: otherwise, an upgrade would take the port from a running Service.
 func CommonPorts() []PortRange {
 	return []PortRange{
 		{Protocol: "TCP", First: 22, Last: 22, Use: "SSH"},

@@ -1,14 +1,16 @@
 package lb
 
-// Problem is a configuration error in one field of one object. An object with a problem is not used. Exception: if a part of a valid object
-// conflicts with another object, only that part is left out.
+// Problem is a configuration error in one field of one object. An object with a problem is not
+// used. Exception: if a part of a valid object conflicts with another object, only that part is
+// left out.
 type Problem struct {
 	Object ObjectRef
 	// Field is a path such as "spec.addresses[1]".
 	Field string
 	// Message describes the error. Users' tests depend on its exact text.
 	Message string
-	// Verbatim means that the message gets no prefix, because users' tests compare the whole text. A verbatim message already names the object.
+	// Verbatim means that the message gets no prefix, because users' tests compare the whole text.
+	// A verbatim message already names the object.
 	Verbatim bool
 }
 
@@ -45,7 +47,8 @@ func DetailsOf(problems []Problem, object ObjectRef) (details []string) {
 	return details
 }
 
-// Detail returns "field: message", or only the message if it is verbatim. Use it where the object is known.
+// Detail returns "field: message", or only the message if it is verbatim. Use it where the object
+// is known.
 func (p Problem) Detail() string {
 	if p.Verbatim || p.Field == "" {
 		return p.Message

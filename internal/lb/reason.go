@@ -1,7 +1,8 @@
 package lb
 
-// Reason says in one word why something happened. Events, logs, metric labels and status conditions use the same
-// words; [Reasons] explains each word. In a condition, the reason has a capital first letter, as Kubernetes requires.
+// Reason says in one word why something happened. Events, logs, metric labels and status conditions
+// use the same words; [Reasons] explains each word. In a condition, the reason has a capital first
+// letter, as Kubernetes requires.
 type Reason string
 
 // Reasons for the addresses of a Service.
@@ -19,7 +20,8 @@ const (
 	StatusContested        Reason = "statusContested"
 )
 
-// Reasons for conflicts with other machines. Probed, AddressConflicts and Gateways are conditions of speakers.
+// Reasons for conflicts with other machines. Probed, AddressConflicts and Gateways are conditions
+// of speakers.
 const (
 	AddressInUse     Reason = "addressInUse"
 	ClusterAddress   Reason = "clusterAddress"
@@ -31,7 +33,8 @@ const (
 	Gateways         Reason = "gateways"
 )
 
-// Reasons for pools that get their addresses from the nodes or their networks. HostReport is a condition of speakers.
+// Reasons for pools that get their addresses from the nodes or their networks. HostReport is a
+// condition of speakers.
 const (
 	AddressesFound    Reason = "addressesFound"
 	NoMatchingNetwork Reason = "noMatchingNetwork"
@@ -87,16 +90,20 @@ const NetworksLost Reason = "networksLost"
 // ForwardingOff means that the kernel of a speaker's node does not forward packets.
 const ForwardingOff Reason = "forwardingOff"
 
-// PauseTolerance tells how long the other nodes wait for a speaker's node while it is silent. The message is a duration, a colon and its origin.
+// PauseTolerance tells how long the other nodes wait for a speaker's node while it is silent. The
+// message is a duration, a colon and its origin.
 const PauseTolerance Reason = "pauseTolerance"
 
-// GuardMissing is a condition of the controller. Its message says which policy or permission is missing, and what follows from that.
+// GuardMissing is a condition of the controller. Its message says which policy or permission is
+// missing, and what follows from that.
 const GuardMissing Reason = "guardMissing"
 
-// InvalidPauseTolerance means that the annotation metallb.io/pause-tolerance of a Node has an invalid value.
+// InvalidPauseTolerance means that the annotation metallb.io/pause-tolerance of a Node has an
+// invalid value.
 const InvalidPauseTolerance Reason = "invalidPauseTolerance"
 
-// NodeProblems means that a speaker reports at least one problem that is not an error in the configuration.
+// NodeProblems means that a speaker reports at least one problem that is not an error in the
+// configuration.
 const NodeProblems Reason = "nodeProblems"
 
 // TooManyNetworks means that a speaker's node has more networks than fit into its gossip metadata.
@@ -115,14 +122,16 @@ const (
 	ProxyFailed  Reason = "kubeProxyFailed"
 )
 
-// Reasons why a node may not deliver traffic, besides ProxyFailed and NodeNetworkUnavailable. They can also be reasons for a takeover.
+// Reasons why a node may not deliver traffic, besides ProxyFailed and NodeNetworkUnavailable. They
+// can also be reasons for a takeover.
 const (
 	APIServerLost    Reason = "apiServerLost"
 	PodNetworkFailed Reason = "podNetworkFailed"
 	NodeFrozen       Reason = "nodeFrozen"
 )
 
-// Reasons for the pods of a dead node. SilentNodes is a condition of speakers, whose message lists each [Silence].
+// Reasons for the pods of a dead node. SilentNodes is a condition of speakers, whose message lists
+// each [Silence].
 const (
 	SilentNodes      Reason = "silentNodes"
 	PodsTakenOut     Reason = "podsTakenOut"

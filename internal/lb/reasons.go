@@ -24,7 +24,8 @@ func Reasons() []ReasonGroup {
 	return []ReasonGroup{addressReasons, conflictReasons, sourceReasons, announcementReasons, takeoverReasons, deadPodReasons, sessionReasons, configurationReasons}
 }
 
-// Explain returns the explanation of a reason. It accepts the spellings of events, logs and conditions. The result is empty for unknown reasons.
+// Explain returns the explanation of a reason. It accepts the spellings of events, logs and
+// conditions. The result is empty for unknown reasons.
 func Explain(reason string) ReasonInfo { return explanations[normalized(reason)] }
 
 var explanations = func() map[string]ReasonInfo {
@@ -209,9 +210,10 @@ var configurationReasons = ReasonGroup{
 // CreatePool is the remedy for a cluster without pools.
 const CreatePool = "Create an IPAddressPool with free addresses of your network, and an L2Advertisement or BGPAdvertisement. \"kubectl herald init\" proposes both."
 
-// ShareRouter is the advice for a network plugin that peers with a router of Herald. It completes a sentence. Another address of the router alone
-// does not help: routers know a neighbor by the address from which it connects. A router that dials
-// the other address would reach the plugin, which listens on all addresses.
+// ShareRouter is the advice for a network plugin that peers with a router of Herald. It completes a
+// sentence. Another address of the router alone does not help: routers know a neighbor by the
+// address from which it connects. A router that dials the other address would reach the plugin,
+// which listens on all addresses.
 const ShareRouter = "let Herald connect from another address of the node (sourceAddress, or another network to the router) " +
 	"and make that neighbor passive on the router, or turn off BGP in one of the two " +
 	"(if the plugin is to announce a pool, set announcedExternally in it)."

@@ -7,8 +7,9 @@ import (
 	"time"
 )
 
-// RestartFields returns the fields of a BGPPeer whose change needs a new connection with the router. Without any, the session continues.
-// For a peer with myASNFrom, pass the AS number of one node in MyASN.
+// RestartFields returns the fields of a BGPPeer whose change needs a new connection with the
+// router. Without any, the session continues. For a peer with myASNFrom, pass the AS number of one
+// node in MyASN.
 func RestartFields(before, after Peer) (fields []string) {
 	check := func(field string, changed bool) {
 		if changed {
@@ -41,22 +42,24 @@ func RestartFields(before, after Peer) (fields []string) {
 
 func (p Peer) waitsForBFD() bool { return p.BFDStrict && p.BFD != nil }
 
-// SameRouter reports whether both peers connect to the same router, and that router sees them as the same neighbor. A router identifies its
-// neighbors by their addresses. A different port means a different BGP daemon.
+// SameRouter reports whether both peers connect to the same router, and that router sees them as
+// the same neighbor. A router identifies its neighbors by their addresses. A different port means a
+// different BGP daemon.
 func (p Peer) SameRouter(o Peer) bool {
 	sameDaemon := p.Address == o.Address && p.Port == o.Port
 	samePath := p.Interface == o.Interface && p.VRF == o.VRF && p.SourceAddress == o.SourceAddress
 	return sameDaemon && samePath
 }
 
-// TurnTime is how long a node has to restart its session before the next node begins. A router may refuse the first attempts, and BFD
-// needs up to 3 s to come up.
+// TurnTime is how long a node has to restart its session before the next node begins. A router may
+// refuse the first attempts, and BFD needs up to 3 s to come up.
 const TurnTime = 5 * time.Second
 
 // MaxTurns limits how long a node keeps old settings, such as a revoked password, to one minute.
 const MaxTurns = 12
 
-// Turn says when a node restarts its sessions with a peer: it has one of Count turns. The zero value means at once.
+// Turn says when a node restarts its sessions with a peer: it has one of Count turns. The zero
+// value means at once.
 type Turn struct{ Index, Count int }
 
 // TurnGroup holds the peers with one router, and their nodes, sorted. These nodes take turns,
@@ -89,7 +92,8 @@ func (g TurnGroup) TurnCount() int {
 
 const unknownPassword = "\x00unknown "
 
-// UnknownPassword stands for the password in a Secret that the process does not read. Each name has its own placeholder.
+// UnknownPassword stands for the password in a Secret that the process does not read. Each name has
+// its own placeholder.
 func UnknownPassword(secretName string) Secret {
 	return Secret(fmt.Sprintf("%s%x", unknownPassword, sha256.Sum256([]byte(secretName))))
 }

@@ -2,15 +2,18 @@ package lb
 
 import "slices"
 
-// Roster decides which nodes take part in load balancing. The controller, the speakers and the plugin all ask it.
+// Roster decides which nodes take part in load balancing. The controller, the speakers and the
+// plugin all ask it.
 type Roster struct {
-	// Speakers are the nodes with a speaker. Nil means that they are unknown, and that every node counts as having one.
+	// Speakers are the nodes with a speaker. Nil means that they are unknown, and that every node
+	// counts as having one.
 	Speakers []NodeName
 	// IgnoreExcludeLabel is the flag --ignore-exclude-lb of the speakers.
 	IgnoreExcludeLabel bool
 }
 
-// Obstacle returns the reason why a node gets no clients, or "" if it takes part. Package fitness grades the nodes that do.
+// Obstacle returns the reason why a node gets no clients, or "" if it takes part. Package fitness
+// grades the nodes that do.
 func (r Roster) Obstacle(n Node) Reason {
 	switch {
 	case r.Excludes(n):

@@ -16,9 +16,11 @@ type PoolVerdict struct {
 type Layer2Verdict struct {
 	// Announcements are the addresses that this node announces.
 	Announcements []Announcement
-	// Unreachable are the addresses that this node owns, although no client seems to reach them. The node still answers for them, in case it is wrong.
+	// Unreachable are the addresses that this node owns, although no client seems to reach them.
+	// The node still answers for them, in case it is wrong.
 	Unreachable []Announcement
-	// Skipped holds the addresses that no node announces, if this node announces another address of the Service.
+	// Skipped holds the addresses that no node announces, if this node announces another address of
+	// the Service.
 	Skipped []SkippedAddress
 	// Links are the names of the permitted links, sorted. Nil permits all links.
 	Links   []string
@@ -44,7 +46,8 @@ func (v Layer2Verdict) Owner(a netip.Addr) NodeName {
 	return ""
 }
 
-// SkippedAddress is an address of a Service that no node announces, although this node announces another one.
+// SkippedAddress is an address of a Service that no node announces, although this node announces
+// another one.
 type SkippedAddress struct {
 	Address netip.Addr
 	Reason  Reason
@@ -66,9 +69,11 @@ func (v Layer2Verdict) Equal(o Layer2Verdict) bool {
 
 // BGPVerdict is the decision of one node about advertising a Service over BGP.
 type BGPVerdict struct {
-	// Routes lists the routes that this node advertises, sorted by prefix. A draining node still has routes, but its Reason is not Announced.
+	// Routes lists the routes that this node advertises, sorted by prefix. A draining node still
+	// has routes, but its Reason is not Announced.
 	Routes []AdvertisedRoute
-	// Skipped holds the addresses that this node cannot advertise, if it advertises another address of the Service.
+	// Skipped holds the addresses that this node cannot advertise, if it advertises another address
+	// of the Service.
 	Skipped []SkippedAddress
 	Reason  Reason
 	Message string

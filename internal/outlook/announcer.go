@@ -18,7 +18,8 @@ type Announcer struct {
 	Address netip.Addr
 	// Second means that the node announces only the second address: another owns the first.
 	Second bool
-	// Peers lists the BGP peers to which the node advertises the Service, sorted. It is empty for layer 2.
+	// Peers lists the BGP peers to which the node advertises the Service, sorted. It is empty for
+	// layer 2.
 	Peers []lb.PeerName
 	// Unannounced lists the addresses that the node reports as not announced.
 	Unannounced []lb.SkippedAddress

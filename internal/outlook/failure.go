@@ -28,7 +28,8 @@ func IsFailure(r lb.Reason) bool {
 	return slices.Contains([]lb.Reason{lb.NodeDead, lb.ProxyFailed, lb.APIServerLost, lb.PodNetworkFailed, lb.NodeMisconfigured}, r)
 }
 
-// AllPodsDead returns a Failure if only dead nodes have pods of a Service. It does not matter who announces it.
+// AllPodsDead returns a Failure if only dead nodes have pods of a Service. It does not matter who
+// announces it.
 func (s Survey) AllPodsDead(endpoints []lb.Endpoint) Failure {
 	lives := func(e lb.Endpoint) bool { return e.Serving && !s.Dead[e.Node] }
 	if len(s.Dead) == 0 || slices.ContainsFunc(endpoints, lives) {
@@ -41,7 +42,8 @@ func (s Survey) AllPodsDead(endpoints []lb.Endpoint) Failure {
 	return Failure{lb.NodeDead, fmt.Sprintf("all connections fail: %s: %s, and no other node has a ready pod of the Service", lb.JoinNames(nodes), fitness.DeadText)}
 }
 
-// Failure returns why clients fail that reach a Service through some entrances. It names the first cause.
+// Failure returns why clients fail that reach a Service through some entrances. It names the first
+// cause.
 func (s Survey) Failure(svc plan.ServiceEndpoints, ports []Port, entrances []Entrance) Failure {
 	return cmp.Or(s.nodeFailure(svc, entrances), missingPort(svc, ports), closedPort(svc, ports, entrances))
 }
@@ -88,7 +90,8 @@ func (s Survey) notForwarded(node lb.NodeName, a netip.Addr) fitness.Harm {
 	return fitness.Harm{}
 }
 
-// unfit returns the nodes among those of an entrance that lose their clients to the others, each with the cause.
+// unfit returns the nodes among those of an entrance that lose their clients to the others, each
+// with the cause.
 func (s Survey) unfit(svc plan.ServiceEndpoints, e Entrance) map[lb.NodeName]string {
 	if !s.troubled {
 		return nil

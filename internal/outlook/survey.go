@@ -1,4 +1,5 @@
-// Package outlook says what clients would see, from the reports of the speakers. The controller and the plugin both use it. It is pure.
+// Package outlook says what clients would see, from the reports of the speakers. The controller and
+// the plugin both use it. It is pure.
 //
 //   - survey.go: which reports are current, and what do they show about the nodes?
 //   - verdict.go: who announces a Service, and do its clients fail? Start with [Cluster.Judge].
@@ -18,11 +19,12 @@ import (
 	"github.com/herald-lb/herald/internal/report"
 )
 
-// hearsayLag is how much later than the speakers an observer learns that a node has lost the API server. They see its check falter, but report
-// only the failure.
+// hearsayLag is how much later than the speakers an observer learns that a node has lost the API
+// server. They see its check falter, but report only the failure.
 const hearsayLag = 7 * time.Second
 
-// restartTime is how long the faults of a node count without a report. A report is deleted with the pod of its speaker.
+// restartTime is how long the faults of a node count without a report. A report is deleted with the
+// pod of its speaker.
 const restartTime = time.Minute
 
 // Input is what the API server shows about the nodes.
@@ -34,7 +36,8 @@ type Input struct {
 	Dead map[lb.NodeName]bool
 }
 
-// Survey is what an observer knows about the nodes at one moment. It is immutable, and the zero value knows of no fault.
+// Survey is what an observer knows about the nodes at one moment. It is immutable, and the zero
+// value knows of no fault.
 type Survey struct {
 	// Known holds all evidence that is current.
 	Known fitness.Nodes
@@ -64,7 +67,8 @@ type lastFaults struct {
 	until fitness.Time
 }
 
-// after returns what is left when the node has the given report. A speaker reports its links together with its first signs.
+// after returns what is left when the node has the given report. A speaker reports its links
+// together with its first signs.
 func (f lastFaults) after(r report.Node, now fitness.Time) lastFaults {
 	switch {
 	case r.Links != nil:
@@ -135,7 +139,8 @@ func (o *Observer) Deadlines(now fitness.Time) (out []fitness.Time) {
 
 func (in Input) isUp(node lb.NodeName) bool { return in.Ready[node] && !in.Dead[node] }
 
-// withoutAPI returns the nodes that a current report names. The report of a node that is named itself may be older than that.
+// withoutAPI returns the nodes that a current report names. The report of a node that is named
+// itself may be older than that.
 func (in Input) withoutAPI() map[lb.NodeName]bool {
 	namedBy := func(counts func(lb.NodeName) bool) map[lb.NodeName]bool {
 		named := map[lb.NodeName]bool{}
@@ -178,13 +183,15 @@ func hasFinding(nodes fitness.Nodes) bool {
 	return nodes.MissRoutes() // that is a finding of the node at the other end
 }
 
-// IsTroubled reports whether a node is dead or has a finding. Only then do the endpoints of a Service matter for [Survey.Failure].
+// IsTroubled reports whether a node is dead or has a finding. Only then do the endpoints of a
+// Service matter for [Survey.Failure].
 func (s Survey) IsTroubled() bool { return s.troubled }
 
 // IsCalm reports whether [Survey.Failure] blames no node for any Service.
 func (s Survey) IsCalm() bool { return !s.troubled && len(s.unforwarded) == 0 }
 
-// AddTo returns a view that ranks the nodes as the speakers do. They go by gossip, so a node that is not Ready may still take part.
+// AddTo returns a view that ranks the nodes as the speakers do. They go by gossip, so a node that
+// is not Ready may still take part.
 func (s Survey) AddTo(v plan.View) plan.View {
 	v.Fitness = s.Known
 	if v.Speakers == nil {

@@ -44,8 +44,8 @@ func (x *AddressIndex) All() iter.Seq2[lb.ServiceKey, []netip.Addr] { return map
 // At returns the Services that have the given address.
 func (x *AddressIndex) At(a netip.Addr) []lb.ServiceKey { return x.services[a] }
 
-// Group returns a sorted list of the given Service and all Services that share an address with it, directly or through other
-// Services. The owners of their addresses must be elected together.
+// Group returns a sorted list of the given Service and all Services that share an address with it,
+// directly or through other Services. The owners of their addresses must be elected together.
 func (x *AddressIndex) Group(key lb.ServiceKey) []lb.ServiceKey {
 	group := []lb.ServiceKey{key}
 	if !x.shares(key) {

@@ -9,13 +9,15 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// l2Advertisement is an L2Advertisement with a set of its nodes. The set saves time, because the planner looks up each node for each Service.
+// l2Advertisement is an L2Advertisement with a set of its nodes. The set saves time, because the
+// planner looks up each node for each Service.
 type l2Advertisement struct {
 	*lb.L2Advertisement
 	selected sets.Set[lb.NodeName]
 }
 
-// selecting returns the L2Advertisements that select a Service and the pool of one of these addresses. The caller must not change the result.
+// selecting returns the L2Advertisements that select a Service and the pool of one of these
+// addresses. The caller must not change the result.
 func (p *layer2Planner) selecting(svc lb.Service, addrs ...netip.Addr) []l2Advertisement {
 	var out []l2Advertisement
 	for i, a := range addrs {
@@ -42,8 +44,9 @@ func (p *layer2Planner) selecting(svc lb.Service, addrs ...netip.Addr) []l2Adver
 
 func (ad l2Advertisement) hasSelectors() bool { return len(ad.ServiceSelectors) > 0 }
 
-// sharesAmbiguously reports whether a Service has a sharing key and is selected by an advertisement with serviceSelectors.
-// Advertisements with serviceSelectors might select different nodes for Services that have the same address.
+// sharesAmbiguously reports whether a Service has a sharing key and is selected by an advertisement
+// with serviceSelectors. Advertisements with serviceSelectors might select different nodes for
+// Services that have the same address.
 func sharesAmbiguously(svc lb.Service, ads []l2Advertisement) bool {
 	return svc.Request.HasSharingKey && slices.ContainsFunc(ads, l2Advertisement.hasSelectors)
 }
@@ -83,7 +86,8 @@ func permits(ads []l2Advertisement, node lb.NodeName, link string) bool {
 	})
 }
 
-// permittedLinks returns the union of the advertisements' links. If an advertisement lists no links, the result is nil, which means all links.
+// permittedLinks returns the union of the advertisements' links. If an advertisement lists no
+// links, the result is nil, which means all links.
 func permittedLinks(ads []l2Advertisement) []string {
 	var out []string
 	for _, ad := range ads {

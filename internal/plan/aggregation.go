@@ -8,9 +8,10 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// ExplainAggregation warns if an aggregated route attracts the Service's traffic to nodes without an endpoint, which drop the traffic.
-// Otherwise, it returns "". A node advertises an aggregated route if the node has an endpoint for any address that the route covers.
-// Host routes from the nodes with endpoints avoid the problem, because routers prefer the longer prefix.
+// ExplainAggregation warns if an aggregated route attracts the Service's traffic to nodes without
+// an endpoint, which drop the traffic. Otherwise, it returns "". A node advertises an aggregated
+// route if the node has an endpoint for any address that the route covers. Host routes from the
+// nodes with endpoints avoid the problem, because routers prefer the longer prefix.
 func (p *Planner) ExplainAggregation(svc lb.Service) string {
 	if !svc.LocalTraffic {
 		return ""
@@ -29,8 +30,8 @@ func (p *Planner) ExplainAggregation(svc lb.Service) string {
 	return ""
 }
 
-// hasHostRoutes reports whether each node that sends the aggregated route to a router also sends the host route to that router,
-// provided that the node has an endpoint.
+// hasHostRoutes reports whether each node that sends the aggregated route to a router also sends
+// the host route to that router, provided that the node has an endpoint.
 func (p *Planner) hasHostRoutes(a netip.Addr, aggregated lb.BGPAdvertisement, ads []lb.BGPAdvertisement) bool {
 	for _, peer := range p.view.Config.Peers {
 		if !aggregated.SelectsPeer(peer.Name) || !peer.CarriesFamily(a) {

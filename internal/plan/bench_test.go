@@ -9,8 +9,8 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// large returns a cluster with 100 nodes, five pools and 10,000 Services. Each Service has endpoints on three nodes, and
-// every tenth Service has externalTrafficPolicy Local.
+// large returns a cluster with 100 nodes, five pools and 10,000 Services. Each Service has
+// endpoints on three nodes, and every tenth Service has externalTrafficPolicy Local.
 func large() (plan.View, []plan.ServiceEndpoints) {
 	v := plan.View{Links: []lb.Link{{Name: "eth0", ARP: true, NDP: true}}, Reports: map[lb.NodeName]plan.Report{}}
 	for i := range 100 {

@@ -14,13 +14,15 @@ type bgpPlanner struct {
 	view *View
 	// byPool holds, for each pool, the advertisements that select this node.
 	byPool map[lb.PoolName][]bgpAdvertisement
-	// blocked is the verdict for every Service while the node itself must not advertise. If the node may advertise, blocked.Reason is empty.
+	// blocked is the verdict for every Service while the node itself must not advertise. If the
+	// node may advertise, blocked.Reason is empty.
 	blocked lb.BGPVerdict
 	// draining means that a blocked node still advertises its routes, with GRACEFUL_SHUTDOWN.
 	draining bool
 }
 
-// bgpAdvertisement is an advertisement together with its selected peers on this node, listed by IP family.
+// bgpAdvertisement is an advertisement together with its selected peers on this node, listed by IP
+// family.
 type bgpAdvertisement struct {
 	lb.BGPAdvertisement
 	ipv4, ipv6 []lb.PeerName
@@ -58,7 +60,8 @@ func blocked(v *View) lb.BGPVerdict {
 	return lb.BGPVerdict{}
 }
 
-// selectedPeers returns the advertisement's peers that have a session on this node and carry the IP family. The result is sorted.
+// selectedPeers returns the advertisement's peers that have a session on this node and carry the IP
+// family. The result is sorted.
 func selectedPeers(ad lb.BGPAdvertisement, v *View, family netip.Addr) []lb.PeerName {
 	var out []lb.PeerName
 	for _, p := range v.Config.Peers {
@@ -88,8 +91,9 @@ func (p *bgpPlanner) Peers() []lb.Peer {
 	return out
 }
 
-// BGP decides which routes this node advertises for a Service, and to which peers. There is no election: every selected
-// node advertises, and the routers spread the traffic. It takes the node as fit: see [Planner.GradedBGP].
+// BGP decides which routes this node advertises for a Service, and to which peers. There is no
+// election: every selected node advertises, and the routers spread the traffic. It takes the node
+// as fit: see [Planner.GradedBGP].
 func (p *bgpPlanner) BGP(svc lb.Service, endpoints []lb.Endpoint) lb.BGPVerdict {
 	return p.bgp(svc, endpoints, asFit)
 }
@@ -133,7 +137,8 @@ func (p *bgpPlanner) bgp(svc lb.Service, endpoints []lb.Endpoint, treat func(net
 
 const noAdvertisement = "no BGPAdvertisement selects the pool, the Service and this node"
 
-// matching returns the BGPAdvertisements that select a Service, the pool of one of its addresses, and this node. The caller must not change the result.
+// matching returns the BGPAdvertisements that select a Service, the pool of one of its addresses,
+// and this node. The caller must not change the result.
 func (p *bgpPlanner) matching(svc lb.Service, a netip.Addr) []bgpAdvertisement {
 	ads := p.byPool[p.view.PoolOf(svc, a)]
 	excludes := func(ad bgpAdvertisement) bool { return !ad.ServiceSelectors.EmptyOrMatch(svc.Labels) }
@@ -143,7 +148,8 @@ func (p *bgpPlanner) matching(svc lb.Service, a netip.Addr) []bgpAdvertisement {
 	return slices.DeleteFunc(slices.Clone(ads), excludes)
 }
 
-// served splits the addresses of a Service. It returns the addresses whose traffic this node can forward to an endpoint, and skips the others.
+// served splits the addresses of a Service. It returns the addresses whose traffic this node can
+// forward to an endpoint, and skips the others.
 func (p *bgpPlanner) served(svc lb.Service, endpoints []lb.Endpoint, treat func(netip.Addr) treatment) (addrs []netip.Addr, skipped []lb.SkippedAddress) {
 	for _, a := range svc.Addresses {
 		family, kind := endpointsFor(a, endpoints), "ready"
@@ -172,8 +178,8 @@ func notAdvertised(reason lb.Reason, message string) lb.BGPVerdict {
 	return lb.BGPVerdict{Reason: reason, Message: message}
 }
 
-// conflict describes a conflict that keeps this node from advertising any address of a Service, or returns "". Several addresses of one family
-// count separately.
+// conflict describes a conflict that keeps this node from advertising any address of a Service, or
+// returns "". Several addresses of one family count separately.
 func (p *bgpPlanner) conflict(svc lb.Service) (first string) {
 	for _, addr := range svc.Addresses {
 		conflict := p.conflictAt(svc, addr)
@@ -185,9 +191,9 @@ func (p *bgpPlanner) conflict(svc lb.Service) (first string) {
 	return first
 }
 
-// conflictAt describes two advertisements that send the same route to the same peer with different attributes, such as localPref.
-// Package config rejects advertisements that always conflict. This check finds the conflicts that arise only if two advertisements
-// select the same Service.
+// conflictAt describes two advertisements that send the same route to the same peer with different
+// attributes, such as localPref. Package config rejects advertisements that always conflict. This
+// check finds the conflicts that arise only if two advertisements select the same Service.
 func (p *bgpPlanner) conflictAt(svc lb.Service, addr netip.Addr) string {
 	ads := p.matching(svc, addr)
 	for i, a := range ads {
@@ -213,16 +219,17 @@ func (p *bgpPlanner) weigh(routes []lb.AdvertisedRoute, endpoints []lb.Endpoint)
 	}
 }
 
-// markBackups marks the routes whose traffic this node would forward to other nodes. A node that drains marks all its routes: routers would
-// otherwise prefer them to the backups, unless they honor GRACEFUL_SHUTDOWN.
+// markBackups marks the routes whose traffic this node would forward to other nodes. A node that
+// drains marks all its routes: routers would otherwise prefer them to the backups, unless they
+// honor GRACEFUL_SHUTDOWN.
 func (p *bgpPlanner) markBackups(routes []lb.AdvertisedRoute, endpoints []lb.Endpoint) {
 	for i, r := range routes {
 		routes[i].Backup = r.Backup || p.draining || !readyOn(p.view.Node, endpointsFor(r.Prefix.Addr(), endpoints))
 	}
 }
 
-// localEndpoints returns the number of endpoints on this node that get new connections. kube-proxy uses terminating endpoints only
-// if no endpoint is ready.
+// localEndpoints returns the number of endpoints on this node that get new connections. kube-proxy
+// uses terminating endpoints only if no endpoint is ready.
 func (p *bgpPlanner) localEndpoints(endpoints []lb.Endpoint) int {
 	ready, terminating := 0, 0
 	for _, e := range endpoints {
@@ -237,7 +244,8 @@ func (p *bgpPlanner) localEndpoints(endpoints []lb.Endpoint) int {
 	return cmp.Or(ready, terminating)
 }
 
-// advertise returns the verdict of a node that can advertise the Service. It gives each weighted route the weight 1.
+// advertise returns the verdict of a node that can advertise the Service. It gives each weighted
+// route the weight 1.
 func (p *bgpPlanner) advertise(svc lb.Service, endpoints []lb.Endpoint, treat func(netip.Addr) treatment) lb.BGPVerdict {
 	v := lb.BGPVerdict{Reason: lb.Announced}
 	if p.draining {
@@ -282,12 +290,14 @@ func (p *bgpPlanner) readyOnlyElsewhere(endpoints []lb.Endpoint) bool {
 	return !readyOn(p.view.Node, endpoints) && slices.ContainsFunc(endpoints, readyOnANode)
 }
 
-// lastChoice marks the route of a node that is not fit, or whose endpoints terminate. Kubernetes reports that an endpoint has stopped serving only
-// after its pod has exited, so a withdrawal at that time is too late. An earlier withdrawal is unsafe: only the router knows whether it has
+// lastChoice marks the route of a node that is not fit, or whose endpoints terminate. Kubernetes
+// reports that an endpoint has stopped serving only after its pod has exited, so a withdrawal at
+// that time is too late. An earlier withdrawal is unsafe: only the router knows whether it has
 // another route.
 //
-// The route must lose at each step of the router's decision (RFC 4271, section 9.1.2). GRACEFUL_SHUTDOWN lowers the preference. If an
-// external router ignores that community, the path is longer than that of any other node. The ORIGIN would not suffice: backups have the same.
+// The route must lose at each step of the router's decision (RFC 4271, section 9.1.2).
+// GRACEFUL_SHUTDOWN lowers the preference. If an external router ignores that community, the path
+// is longer than that of any other node. The ORIGIN would not suffice: backups have the same.
 func lastChoice(r lb.Route, longestPrepend int) lb.Route {
 	r.Terminating, r.Backup = true, true
 	r.Prepend = max(r.Prepend, longestPrepend) + 1

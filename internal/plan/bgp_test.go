@@ -13,8 +13,8 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// newBGPCluster returns a cluster as node-a sees it. The cluster has a BGPAdvertisement and two peers: tor with an IPv4 session,
-// and spine with an IPv6 session.
+// newBGPCluster returns a cluster as node-a sees it. The cluster has a BGPAdvertisement and two
+// peers: tor with an IPv4 session, and spine with an IPv6 session.
 func newBGPCluster() *cluster {
 	c := newCluster()
 	c.view.Node = "node-a"

@@ -19,11 +19,12 @@ type cluster struct {
 	endpoints []lb.Endpoint
 }
 
-// For 10.0.0.1, the election prefers these nodes in the order b, a, c; for 10.0.0.2, in the order b, c, a.
+// For 10.0.0.1, the election prefers these nodes in the order b, a, c; for 10.0.0.2, in the order
+// b, c, a.
 var abc = []lb.NodeName{"node-a", "node-b", "node-c"}
 
-// newCluster returns a cluster with one pool, one L2Advertisement, and a Service with the address 10.0.0.1 and an endpoint
-// on node-c. Each node has two usable links.
+// newCluster returns a cluster with one pool, one L2Advertisement, and a Service with the address
+// 10.0.0.1 and an endpoint on node-c. Each node has two usable links.
 func newCluster() *cluster {
 	c := &cluster{
 		view: plan.View{
@@ -54,7 +55,8 @@ func (c *cluster) verdict(node lb.NodeName) lb.Layer2Verdict {
 	return layer2(plan.New(v), c.svc, c.endpoints)
 }
 
-// layer2 returns the verdict for a Service that shares no address. The Service gets endpoints of both families.
+// layer2 returns the verdict for a Service that shares no address. The Service gets endpoints of
+// both families.
 func layer2(p *plan.Planner, svc lb.Service, endpoints []lb.Endpoint) lb.Layer2Verdict {
 	return p.Layer2([]plan.ServiceEndpoints{{Service: svc, Endpoints: dualStack(endpoints)}})[0]
 }

@@ -10,12 +10,14 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// The election chooses the node that announces an address. The result depends only on the candidates and the address, so all speakers with the
-// same view choose the same node without exchanging messages. The criteria, most important first:
+// The election chooses the node that announces an address. The result depends only on the
+// candidates and the address, so all speakers with the same view choose the same node without
+// exchanging messages. The criteria, most important first:
 //
 //  1. the reach of the node (reach.go)
 //  2. its grade (fitness.go)
-//  3. with externalTrafficPolicy Local, a node with a ready endpoint before a node whose endpoints all terminate
+//  3. with externalTrafficPolicy Local, a node with a ready endpoint before a node whose endpoints
+//     all terminate
 //  4. other nodes before cordoned nodes
 //  5. with trafficDistribution PreferSameNode, a node with a ready endpoint before other nodes
 //  6. the weights of preferredNodeSelectors
@@ -33,12 +35,14 @@ type candidate struct {
 // weightBits is the number of bits in a score that the weights of preferences can fill.
 const weightBits = 19
 
-// Each penalty outweighs all preferences. The node stays a candidate, because a penalty must not cause an outage.
+// Each penalty outweighs all preferences. The node stays a candidate, because a penalty must not
+// cause an outage.
 const (
 	noEndpointPenalty  = 1 << weightBits
 	cordonPenalty      = 2 * noEndpointPenalty
 	terminatingPenalty = 2 * cordonPenalty
-	// The penalties for a grade also outweigh the sum of the lesser ones of all Services that share an address.
+	// The penalties for a grade also outweigh the sum of the lesser ones of all Services that share
+	// an address.
 	doubtfulPenalty  = terminatingPenalty << 12
 	conditionPenalty = doubtfulPenalty
 	unfitPenalty     = doubtfulPenalty << 12
@@ -50,8 +54,9 @@ type candidates struct {
 	reach reach
 }
 
-// candidates returns the eligible nodes that an advertisement selects. If traffic must stay local, a node also needs a
-// serving endpoint of the address's family. Only the nodes with the best reach remain.
+// candidates returns the eligible nodes that an advertisement selects. If traffic must stay local,
+// a node also needs a serving endpoint of the address's family. Only the nodes with the best reach
+// remain.
 func (p *layer2Planner) candidates(s ServiceEndpoints, ads []l2Advertisement, a netip.Addr) candidates {
 	endpoints := endpointsFor(a, s.Endpoints)
 	if !anyServing(endpoints) {
@@ -66,7 +71,8 @@ func (p *layer2Planner) candidates(s ServiceEndpoints, ads []l2Advertisement, a 
 		return best
 	}
 	if local && nobodyServes && slices.ContainsFunc(p.view.Restarting, func(n lb.NodeName) bool { return servesOn(n, endpoints) }) {
-		// Any node can answer with the MAC address of a node whose speaker restarts, even without a local endpoint.
+		// Any node can answer with the MAC address of a node whose speaker restarts, even without a
+		// local endpoint.
 		s.Service.LocalTraffic = false
 		return p.candidates(s, ads, a)
 	}
@@ -102,8 +108,9 @@ func (p *layer2Planner) bestPlaced(s ServiceEndpoints, ads []l2Advertisement, a 
 	return p.withBestReach(p.withoutMetalLB(permitted, s.Service), ads, a)
 }
 
-// withoutMetalLB keeps the election consistent with MetalLB's speakers, which ignore reach and elect among all permitted nodes.
-// If a MetalLB node wins that election, withoutMetalLB returns only that node. Otherwise, it returns the nodes that run Herald.
+// withoutMetalLB keeps the election consistent with MetalLB's speakers, which ignore reach and
+// elect among all permitted nodes. If a MetalLB node wins that election, withoutMetalLB returns
+// only that node. Otherwise, it returns the nodes that run Herald.
 func (p *layer2Planner) withoutMetalLB(permitted []candidate, svc lb.Service) []candidate {
 	if len(p.metalLB) == 0 {
 		return permitted
@@ -120,8 +127,9 @@ func (p *layer2Planner) withoutMetalLB(permitted []candidate, svc lb.Service) []
 	return others
 }
 
-// withBestReach returns the permitted nodes that have the best reach for an address. It lowers the score of cordoned nodes.
-// The result reuses the memory of the slice "permitted", and overwrites its elements.
+// withBestReach returns the permitted nodes that have the best reach for an address. It lowers the
+// score of cordoned nodes. The result reuses the memory of the slice "permitted", and overwrites
+// its elements.
 func (p *layer2Planner) withBestReach(permitted []candidate, ads []l2Advertisement, a netip.Addr) (best candidates) {
 	for _, c := range permitted {
 		if contains(p.cordoned, c.node) {
@@ -145,7 +153,8 @@ type ballot struct {
 	owner lb.NodeName
 }
 
-// elect returns the owners of all addresses of a group. The oldest Service with an address decides how it is elected.
+// elect returns the owners of all addresses of a group. The oldest Service with an address decides
+// how it is elected.
 func (p *layer2Planner) elect(group []eligibility) map[netip.Addr]owner {
 	if len(group) > 1 {
 		group = slices.Clone(group)
@@ -167,8 +176,8 @@ func (p *layer2Planner) elect(group []eligibility) map[netip.Addr]owner {
 	return owners
 }
 
-// elect returns the first-ranked candidate. The ballot reuses the result of the last election if the key and the candidates are the same,
-// which is usual for the second address of a Service.
+// elect returns the first-ranked candidate. The ballot reuses the result of the last election if
+// the key and the candidates are the same, which is usual for the second address of a Service.
 func (b *ballot) elect(key netip.Addr, among candidates) owner {
 	if key != b.key || !slices.Equal(among.nodes, b.nodes) {
 		*b = ballot{key, among.nodes, firstRanked(key, among.nodes)}
@@ -176,8 +185,8 @@ func (b *ballot) elect(key netip.Addr, among candidates) owner {
 	return owner{b.owner, among.reach}
 }
 
-// candidatesAt returns the nodes that can serve the most Services with an address: if traffic must stay local, there may be no node that can
-// serve all of them. The caller must not change the result.
+// candidatesAt returns the nodes that can serve the most Services with an address: if traffic must
+// stay local, there may be no node that can serve all of them. The caller must not change the result.
 func candidatesAt(a netip.Addr, group []eligibility) candidates {
 	var sharing []candidates
 	for _, s := range group {
@@ -189,7 +198,8 @@ func candidatesAt(a netip.Addr, group []eligibility) candidates {
 	return commonCandidates(sharing)
 }
 
-// commonCandidates returns the nodes that are candidates for the most Services, with the sum of their scores.
+// commonCandidates returns the nodes that are candidates for the most Services, with the sum of
+// their scores.
 func commonCandidates(services []candidates) candidates {
 	if len(services) == 1 {
 		return services[0]
@@ -216,8 +226,8 @@ func commonCandidates(services []candidates) candidates {
 	return common
 }
 
-// firstRanked returns the candidate with the highest score. If scores are equal, the candidate with the lowest SHA-256 of "node#key" wins, as in
-// MetalLB. It returns "" if there are no candidates.
+// firstRanked returns the candidate with the highest score. If scores are equal, the candidate with
+// the lowest SHA-256 of "node#key" wins, as in MetalLB. It returns "" if there are no candidates.
 func firstRanked(key netip.Addr, candidates []candidate) lb.NodeName {
 	var first candidate
 	var lowest [sha256.Size]byte

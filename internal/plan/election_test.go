@@ -20,7 +20,8 @@ func candidatesOf(nodes ...string) []candidate {
 	return cs
 }
 
-// ranked returns the candidates in failover order: each candidate becomes the owner when all earlier candidates have failed.
+// ranked returns the candidates in failover order: each candidate becomes the owner when all
+// earlier candidates have failed.
 func ranked(addr netip.Addr, cs []candidate) []lb.NodeName {
 	var out []lb.NodeName
 	for cs = slices.Clone(cs); len(cs) > 0; {
@@ -31,7 +32,8 @@ func ranked(addr netip.Addr, cs []candidate) []lb.NodeName {
 	return out
 }
 
-// During a migration, MetalLB and Herald must choose the same owner. The expected orders below are MetalLB's results.
+// During a migration, MetalLB and Herald must choose the same owner. The expected orders below are
+// MetalLB's results.
 func TestOwnerMatchesMetalLB(t *testing.T) {
 	kind := []string{"kind-control-plane", "kind-worker", "kind-worker2"}
 	kindOrder := []lb.NodeName{"kind-worker2", "kind-worker", "kind-control-plane"}

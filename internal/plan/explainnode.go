@@ -10,8 +10,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// ExplainNode returns why a node cannot announce a Service over layer 2, as far as this is visible from outside the node.
-// The Service must have an address. The Reason is empty if the node can announce. View.Node and View.Links do not matter.
+// ExplainNode returns why a node cannot announce a Service over layer 2, as far as this is visible
+// from outside the node. The Service must have an address. The Reason is empty if the node can
+// announce. View.Node and View.Links do not matter.
 func (p *Planner) ExplainNode(node lb.NodeName, s ServiceEndpoints) Unannounced {
 	if !p.view.inPool(s.Service) {
 		return noPool
@@ -35,8 +36,8 @@ func (p *Planner) ExplainNode(node lb.NodeName, s ServiceEndpoints) Unannounced 
 	return p.explainReach(node, s)
 }
 
-// explainReach returns why other nodes are better placed than the given node to announce the addresses of a Service. The
-// Reason is empty if the node is a candidate for one of the addresses.
+// explainReach returns why other nodes are better placed than the given node to announce the
+// addresses of a Service. The Reason is empty if the node is a candidate for one of the addresses.
 func (p *layer2Planner) explainReach(node lb.NodeName, s ServiceEndpoints) Unannounced {
 	var out Unannounced
 	for _, a := range s.Service.Addresses {
@@ -65,8 +66,9 @@ func (p *layer2Planner) explainReach(node lb.NodeName, s ServiceEndpoints) Unann
 	return out
 }
 
-// ExplainOwner rates a node as the layer 2 owner of an address. The higher the score, the better clients reach the address on that node.
-// A score of 0 means unreachable. The result "problem" describes the node's defect, if any. A node with unknown networks counts as connected.
+// ExplainOwner rates a node as the layer 2 owner of an address. The higher the score, the better
+// clients reach the address on that node. A score of 0 means unreachable. The result "problem"
+// describes the node's defect, if any. A node with unknown networks counts as connected.
 func (p *Planner) ExplainOwner(node lb.NodeName, svc lb.Service, a netip.Addr) (score int, problem string) {
 	report, r := p.view.Reports[node], onLink
 	if report.Networks != nil {

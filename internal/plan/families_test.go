@@ -11,17 +11,18 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// A node, the endpoints or the routers have only one IP family. The address of this family must stay on its node. The address of the other
-// family must not be announced where it cannot work.
+// A node, the endpoints or the routers have only one IP family. The address of this family must
+// stay on its node. The address of the other family must not be announced where it cannot work.
 func TestOneFamilyIsMissing(t *testing.T) {
 	both := networks("eth0 10.0.0.7/24", "eth0 2001:db8::7/64")
 	elsewhere := networks("eth1 10.0.0.7/24", "eth1 2001:db8::7/64")
 	for _, tc := range []struct {
 		where string
-		// remove removes one family. The parameter "left" is the family that remains: 0 is IPv4, and 1 is IPv6.
+		// remove removes one family. The parameter "left" is the family that remains: 0 is IPv4,
+		// and 1 is IPv6.
 		remove func(c *cluster, left int)
-		// owner is the node that should announce the address of the missing family over layer 2, or empty. The field "route" is true if this
-		// address should be advertised over BGP.
+		// owner is the node that should announce the address of the missing family over layer 2, or
+		// empty. The field "route" is true if this address should be advertised over BGP.
 		owner lb.NodeName
 		route bool
 	}{
@@ -78,7 +79,8 @@ func TestOneFamilyIsMissing(t *testing.T) {
 	}
 }
 
-// wantSkipped checks what the Service's Announced condition reports: the address that no node announces, and why.
+// wantSkipped checks what the Service's Announced condition reports: the address that no node
+// announces, and why.
 func wantSkipped(t *testing.T, protocol string, got []lb.SkippedAddress, missing netip.Addr, isMissing bool) {
 	t.Helper()
 	right := len(got) == 0
@@ -90,7 +92,8 @@ func wantSkipped(t *testing.T, protocol string, got []lb.SkippedAddress, missing
 	}
 }
 
-// owners returns which node announces each address of the Service, and the addresses that these nodes report as unannounced.
+// owners returns which node announces each address of the Service, and the addresses that these
+// nodes report as unannounced.
 func (c *cluster) owners() (owners map[netip.Addr]lb.NodeName, skipped []lb.SkippedAddress) {
 	owners = map[netip.Addr]lb.NodeName{}
 	for _, n := range abc {

@@ -12,9 +12,11 @@ import (
 
 // Advice is what a speaker with the API server tells a speaker without it, whose own view may be stale.
 type Advice struct {
-	// Owned holds the addresses that the node owns over layer 2, even if its own view does not select it.
+	// Owned holds the addresses that the node owns over layer 2, even if its own view does not
+	// select it.
 	Owned sets.Set[netip.Addr]
-	// Kept holds the addresses that the node had last, and that have no owner now. It goes on with them as its own view says. It owns no other address.
+	// Kept holds the addresses that the node had last, and that have no owner now. It goes on with
+	// them as its own view says. It owns no other address.
 	Kept sets.Set[netip.Addr]
 	// Outdated holds the addresses whose clients the node cannot serve with its rules.
 	Outdated sets.Set[netip.Addr]
@@ -22,7 +24,8 @@ type Advice struct {
 
 func (advice *Advice) owns(a netip.Addr) bool { return advice != nil && advice.Owned.Has(a) }
 
-// Layer2Fitness returns the grade of a node for an address of a Service, compared with the nodes that could announce it over layer 2.
+// Layer2Fitness returns the grade of a node for an address of a Service, compared with the nodes
+// that could announce it over layer 2.
 func (p *layer2Planner) Layer2Fitness(node lb.NodeName, s ServiceEndpoints, a netip.Addr) fitness.Verdict {
 	return p.compareOverLayer2(s, a).Of(node)
 }
@@ -64,12 +67,14 @@ func (p *layer2Planner) penalizeGrades(among []candidate, s ServiceEndpoints, a 
 	}
 }
 
-// seemsExcluded reports whether only its Node object keeps this node from being eligible. That object may be stale.
+// seemsExcluded reports whether only its Node object keeps this node from being eligible. That
+// object may be stale.
 func (p *layer2Planner) seemsExcluded() bool {
 	return !contains(p.eligible, p.view.Node) && slices.Contains(p.view.Speakers, p.view.Node)
 }
 
-// followAdvice returns the candidates that lead to the owner that the other speakers elect, as far as this node is concerned.
+// followAdvice returns the candidates that lead to the owner that the other speakers elect, as far
+// as this node is concerned.
 func (p *layer2Planner) followAdvice(among []candidate, a netip.Addr) []candidate {
 	advice := p.view.Advice
 	if advice == nil {
@@ -85,7 +90,8 @@ func (p *layer2Planner) followAdvice(among []candidate, a netip.Addr) []candidat
 	return slices.Delete(among, i, i+1)
 }
 
-// BGPFitness is like Layer2Fitness, but compares with the nodes that could advertise the address over BGP.
+// BGPFitness is like Layer2Fitness, but compares with the nodes that could advertise the address
+// over BGP.
 func (p *Planner) BGPFitness(node lb.NodeName, s ServiceEndpoints, a netip.Addr) fitness.Verdict {
 	advice := p.view.Advice
 	if advice != nil && node == p.view.Node && advice.Outdated.Has(a) {
@@ -97,7 +103,8 @@ func (p *Planner) BGPFitness(node lb.NodeName, s ServiceEndpoints, a netip.Addr)
 	return fitness.Compare(p.view.Fitness, p.advertisers(s, a), s.demand(a)).Of(node)
 }
 
-// advertisers returns the nodes that advertise an address over BGP if they are fit. A node may appear more than once.
+// advertisers returns the nodes that advertise an address over BGP if they are fit. A node may
+// appear more than once.
 func (p *Planner) advertisers(s ServiceEndpoints, a netip.Addr) (out []lb.NodeName) {
 	pool := p.view.PoolOf(s.Service, a)
 	endpoints := endpointsFor(a, s.Endpoints)
@@ -132,8 +139,9 @@ func peersByNode(peers []lb.Peer) map[lb.NodeName][]*lb.Peer {
 	return out
 }
 
-// GradedBGP is like BGP, but also applies the grade of this node. A changed route breaks connections, so the result depends on the last verdict,
-// "before". The argument "sharing" holds other Services that may have the same addresses: the worst grade counts.
+// GradedBGP is like BGP, but also applies the grade of this node. A changed route breaks
+// connections, so the result depends on the last verdict, "before". The argument "sharing" holds
+// other Services that may have the same addresses: the worst grade counts.
 func (p *Planner) GradedBGP(s ServiceEndpoints, before lb.BGPVerdict, sharing ...ServiceEndpoints) lb.BGPVerdict {
 	if !p.gradesDiffer && p.view.Advice == nil {
 		return p.BGP(s.Service, s.Endpoints)
@@ -175,7 +183,8 @@ func asFit(netip.Addr) treatment { return treatment{} }
 func treatmentOf(v fitness.Verdict, a netip.Addr, before lb.BGPVerdict) treatment {
 	covers := func(r lb.AdvertisedRoute) bool { return r.Prefix.Contains(a) }
 	inUse := func(r lb.AdvertisedRoute) bool { return covers(r) && !r.Terminating }
-	// A speaker that has restarted cannot know how long the condition has lasted, and must not bring back a route that has ended.
+	// A speaker that has restarted cannot know how long the condition has lasted, and must not
+	// bring back a route that has ended.
 	mayHaveEnded := v.Reason == lb.NodeNetworkUnavailable && !slices.ContainsFunc(before.Routes, covers)
 	switch {
 	case v.Grade == fitness.Fit:
@@ -186,7 +195,8 @@ func treatmentOf(v fitness.Verdict, a netip.Addr, before lb.BGPVerdict) treatmen
 	return treatment{lastChoice: v.Grade == fitness.Unfit || !slices.ContainsFunc(before.Routes, inUse)}
 }
 
-// Outdates reports whether a node that has lost the API server must give up its clients for an address of a Service.
+// Outdates reports whether a node that has lost the API server must give up its clients for an
+// address of a Service.
 func (p *Planner) Outdates(node lb.NodeName, s ServiceEndpoints, a netip.Addr) bool {
 	endpoints := endpointsFor(a, s.Endpoints)
 	if s.Service.LocalTraffic && !servesOn(node, endpoints) {

@@ -22,8 +22,9 @@ type Routers struct {
 	Notices map[lb.PeerName]string
 }
 
-// FindRouters replaces each peer that has a rule for gateways by a peer for each gateway that the rule admits. If there are too many
-// gateways, the first ones count. A router gets only one session: a peer that names it wins over a rule, and an older rule over a newer one.
+// FindRouters replaces each peer that has a rule for gateways by a peer for each gateway that the
+// rule admits. If there are too many gateways, the first ones count. A router gets only one
+// session: a peer that names it wins over a rule, and an older rule over a newer one.
 func FindRouters(node lb.NodeName, peers []lb.Peer, gateways []lb.Gateway) Routers {
 	out := Routers{Notices: map[lb.PeerName]string{}}
 	var searching []lb.Peer
@@ -73,7 +74,8 @@ func (r *Routers) add(node lb.NodeName, p lb.Peer, gateways []lb.Gateway) {
 	}
 }
 
-// reachesGateway reports whether the router of a peer is a gateway. A peer that names only an interface may use any link-local router there.
+// reachesGateway reports whether the router of a peer is a gateway. A peer that names only an
+// interface may use any link-local router there.
 func reachesGateway(p, gateway lb.Peer) bool {
 	if !p.Address.IsValid() {
 		return p.Interface == gateway.Interface

@@ -8,14 +8,17 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Homes returns the homes that the controller should record for the Service with index i in a group: see [AddressIndex.Group].
+// Homes returns the homes that the controller should record for the Service with index i in a
+// group: see [AddressIndex.Group].
 //
-//   - An address without a home gets its present owner, and so does one whose home is no candidate any more. A home that only ranks lower stays.
-//   - An address gets another home if that spreads the addresses better, or equally well on a more preferred node.
+//   - An address without a home gets its present owner, and so does one whose home is no candidate
+//     any more. A home that only ranks lower stays.
+//   - An address gets another home if that spreads the addresses better, or equally well on a more
+//     preferred node.
 //   - No other address changes its owner by the new record.
 //
-// Nothing changes while the speaker of a home restarts, because the clients are still there. isAway tells that from a node that has failed
-// or lost its speaker for good.
+// Nothing changes while the speaker of a home restarts, because the clients are still there. isAway
+// tells that from a node that has failed or lost its speaker for good.
 func (p *Planner) Homes(group []ServiceEndpoints, i int, isAway func(lb.NodeName) bool) lb.Homes {
 	svc := group[i].Service
 	if !NeedsHomes(svc) {
@@ -39,7 +42,8 @@ func (p *Planner) Homes(group []ServiceEndpoints, i int, isAway func(lb.NodeName
 	return pl.homes
 }
 
-// forHomes returns a planner for the time when all speakers spread addresses. It leaves out the nodes that have not reported their networks yet.
+// forHomes returns a planner for the time when all speakers spread addresses. It leaves out the
+// nodes that have not reported their networks yet.
 func (p *Planner) forHomes() *layer2Planner {
 	planner, view := p.layer2Planner, *p.view
 	view.OneOwner = false
@@ -68,7 +72,8 @@ func (pl *placement) ownersWith(homes lb.Homes) lb.Homes {
 	return ownersAt(pl.service().Addresses, pl.planner.elect(pl.group))
 }
 
-// followOwners drops the addresses that the Service no longer has, and makes the owner the home where there is no other.
+// followOwners drops the addresses that the Service no longer has, and makes the owner the home
+// where there is no other.
 func (pl *placement) followOwners() {
 	removed := func(home lb.AddressOwner) bool { return !slices.Contains(pl.service().Addresses, home.Address) }
 	pl.homes = slices.DeleteFunc(slices.Clone(pl.homes), removed)
@@ -100,7 +105,8 @@ func (pl *placement) balance() {
 	}
 }
 
-// nextMove takes an address from the node that has the most. It prefers one that is away from its home, and then the one that has moved last.
+// nextMove takes an address from the node that has the most. It prefers one that is away from its
+// home, and then the one that has moved last.
 func (pl *placement) nextMove() (move lb.AddressOwner, exists bool) {
 	urgency := func(home lb.AddressOwner) int {
 		node := pl.owners.Of(home.Address)
@@ -120,7 +126,8 @@ func (pl *placement) nextMove() (move lb.AddressOwner, exists bool) {
 	return move, false
 }
 
-// betterOwner returns a node that has fewer other addresses than the owner of an address, or as many and a higher weight. It returns "" if there is none.
+// betterOwner returns a node that has fewer other addresses than the owner of an address, or as
+// many and a higher weight. It returns "" if there is none.
 func (pl *placement) betterOwner(a netip.Addr) lb.NodeName {
 	among := candidatesAt(a, pl.group)
 	from, hasOwner := find(among.nodes, pl.owners.Of(a))
@@ -135,7 +142,8 @@ func (pl *placement) betterOwner(a netip.Addr) lb.NodeName {
 	return ""
 }
 
-// keepOwners gives an address that is away from its home a new one, if the changes of the other homes would move it.
+// keepOwners gives an address that is away from its home a new one, if the changes of the other
+// homes would move it.
 func (pl *placement) keepOwners() {
 	for range pl.owners {
 		elected := pl.ownersWith(pl.homes)

@@ -11,12 +11,14 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// layer2Planner decides which node announces each address over layer 2. All nodes choose the same owners.
+// layer2Planner decides which node announces each address over layer 2. All nodes choose the same
+// owners.
 type layer2Planner struct {
 	view *View
 	// eligible are the nodes that can announce, sorted.
 	eligible []lb.NodeName
-	// metalLB lists the eligible nodes whose networks are unknown, sorted. These nodes count as MetalLB nodes, because MetalLB does not report networks.
+	// metalLB lists the eligible nodes whose networks are unknown, sorted. These nodes count as
+	// MetalLB nodes, because MetalLB does not report networks.
 	metalLB []lb.NodeName
 	// cordoned are the cordoned nodes, sorted.
 	cordoned []lb.NodeName
@@ -53,12 +55,14 @@ func newLayer2Planner(v *View) layer2Planner {
 	return p
 }
 
-// Layer2 decides whether this node answers ARP and NDP for the addresses of some Services. The group must contain all
-// Services that share addresses with each other: see [AddressIndex.Group]. The verdicts are in the same order as the group.
+// Layer2 decides whether this node answers ARP and NDP for the addresses of some Services. The
+// group must contain all Services that share addresses with each other: see [AddressIndex.Group].
+// The verdicts are in the same order as the group.
 //
-// Each address has one owner. To elect the owner, Layer2 finds the oldest Service with that address. The first address of that Service is the election key.
-// So one node normally announces both addresses of a dual-stack Service, and a newer Service that joins the group does not change the key.
-// Several addresses of one family go to different nodes: see spread.go.
+// Each address has one owner. To elect the owner, Layer2 finds the oldest Service with that
+// address. The first address of that Service is the election key. So one node normally announces
+// both addresses of a dual-stack Service, and a newer Service that joins the group does not change
+// the key. Several addresses of one family go to different nodes: see spread.go.
 func (p *layer2Planner) Layer2(group []ServiceEndpoints) []lb.Layer2Verdict {
 	services := p.eligibilities(group)
 	owners := p.elect(services)
@@ -120,7 +124,8 @@ func (p *layer2Planner) eligibility(s ServiceEndpoints) eligibility {
 	return e
 }
 
-// refusesSharing reports whether no address of a Service can be announced because of [sharesAmbiguously]. Addresses that are spread count separately.
+// refusesSharing reports whether no address of a Service can be announced because of
+// [sharesAmbiguously]. Addresses that are spread count separately.
 func (p *layer2Planner) refusesSharing(svc lb.Service, ads []l2Advertisement) bool {
 	if !sharesAmbiguously(svc, ads) {
 		return false
@@ -210,7 +215,8 @@ func (p *layer2Planner) skip(s eligibility, i int) lb.SkippedAddress {
 	return out
 }
 
-// summary sets the reason and the message of a verdict. The verdict keeps its skipped addresses only if this node announces at least one address.
+// summary sets the reason and the message of a verdict. The verdict keeps its skipped addresses
+// only if this node announces at least one address.
 func (p *layer2Planner) summary(v lb.Layer2Verdict, busy lb.NodeName) lb.Layer2Verdict {
 	if len(v.Announcements) > 0 {
 		v.Reason = lb.Announced

@@ -20,8 +20,8 @@ func (v *View) electionFitness() fitness.Nodes {
 	return nodes
 }
 
-// electionObstacle returns why a node is no candidate at all, or "". Speakers of MetalLB never elect a node without a network,
-// not even the last one.
+// electionObstacle returns why a node is no candidate at all, or "". Speakers of MetalLB never
+// elect a node without a network, not even the last one.
 func (v *View) electionObstacle(n lb.Node) lb.Reason {
 	if v.HasMetalLB && n.NetworkUnavailable && !v.Excludes(n) {
 		return lb.NodeNetworkUnavailable

@@ -12,10 +12,12 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Failure returns why a node cannot serve the clients that send their packets for an address to it, or "" if it can. The report describes the
-// networks in which the node forwards packets. The node does not need a speaker, and does not have to be a candidate.
+// Failure returns why a node cannot serve the clients that send their packets for an address to it,
+// or "" if it can. The report describes the networks in which the node forwards packets. The node
+// does not need a speaker, and does not have to be a candidate.
 //
-// A node also fails if its reach is worse than the reach of the owner, or if it is unfit and the owner is not. The owner may be "".
+// A node also fails if its reach is worse than the reach of the owner, or if it is unfit and the
+// owner is not. The owner may be "".
 func (p *Planner) Failure(node lb.NodeName, report Report, owner lb.NodeName, s ServiceEndpoints, a netip.Addr) lb.Reason {
 	switch {
 	case !p.HasNode(node):
@@ -42,8 +44,8 @@ func (p *Planner) Failure(node lb.NodeName, report Report, owner lb.NodeName, s 
 	return ""
 }
 
-// asIfSelected returns advertisements that select the node. A node still serves the clients that know its MAC address, even if no
-// advertisement selects it any more.
+// asIfSelected returns advertisements that select the node. A node still serves the clients that
+// know its MAC address, even if no advertisement selects it any more.
 func asIfSelected(ads []l2Advertisement, node lb.NodeName) []l2Advertisement {
 	if selectsNode(ads, node) {
 		return ads
@@ -55,7 +57,8 @@ func asIfSelected(ads []l2Advertisement, node lb.NodeName) []l2Advertisement {
 	return out
 }
 
-// Terminates reports whether all endpoints that a node forwards to terminate, while the owner has a ready endpoint.
+// Terminates reports whether all endpoints that a node forwards to terminate, while the owner has a
+// ready endpoint.
 func (s ServiceEndpoints) Terminates(node, owner lb.NodeName, a netip.Addr) bool {
 	if !s.Service.LocalTraffic {
 		return false
@@ -84,8 +87,9 @@ func (p *Planner) node(name lb.NodeName) (n lb.Node, exists bool) {
 	return p.view.Nodes[i], true
 }
 
-// DrainTime returns how long a working node serves the clients of an address that has moved to another node. The result
-// is the shortest drain time of all L2Advertisements for the Services at the address.
+// DrainTime returns how long a working node serves the clients of an address that has moved to
+// another node. The result is the shortest drain time of all L2Advertisements for the Services at
+// the address.
 func (p *Planner) DrainTime(a netip.Addr, services ...ServiceEndpoints) time.Duration {
 	var times []time.Duration
 	for _, s := range services {

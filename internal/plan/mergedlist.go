@@ -8,8 +8,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// mergedList is a sorted list to which Services add values. It merges values with the same key. When a Service
-// changes, only the keys of that Service are merged again. The results for all other keys are copied.
+// mergedList is a sorted list to which Services add values. It merges values with the same key.
+// When a Service changes, only the keys of that Service are merged again. The results for all other
+// keys are copied.
 type mergedList[K comparable, V any] struct {
 	key     func(V) K
 	compare func(a, b K) int

@@ -8,7 +8,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Planner makes the decisions for each Service from one View. It is immutable and safe for concurrent use.
+// Planner makes the decisions for each Service from one View. It is immutable and safe for
+// concurrent use.
 type Planner struct {
 	view *View
 	layer2Planner
@@ -27,7 +28,8 @@ type ServiceEndpoints struct {
 	Changes fitness.Changes
 }
 
-// ChangesSince adds the step from an earlier state of the Service to its changes. For a new Service, "before" is nil.
+// ChangesSince adds the step from an earlier state of the Service to its changes. For a new
+// Service, "before" is nil.
 func (s ServiceEndpoints) ChangesSince(before *ServiceEndpoints, c fitness.Changes, now fitness.Time) fitness.Changes {
 	var old fitness.Rules
 	if before != nil {
@@ -49,10 +51,11 @@ func New(v View) *Planner {
 	return p
 }
 
-// PoolOf returns the pool that contains an address of a Service. After a pool was split, the two addresses of a Service may
-// be in different pools. If no pool contains the address, PoolOf returns its recorded pool, which may be empty. So an address in no pool stays
-// announced if svc.Pool is set. This is intended, because the user may be moving its range to another pool.
-// The controller decides when the Service loses the address.
+// PoolOf returns the pool that contains an address of a Service. After a pool was split, the two
+// addresses of a Service may be in different pools. If no pool contains the address, PoolOf returns
+// its recorded pool, which may be empty. So an address in no pool stays announced if svc.Pool is
+// set. This is intended, because the user may be moving its range to another pool. The controller
+// decides when the Service loses the address.
 func (v *View) PoolOf(svc lb.Service, a netip.Addr) lb.PoolName {
 	for _, pool := range v.Config.Pools {
 		if slices.ContainsFunc(pool.Ranges, func(r lb.Range) bool { return r.Contains(a) }) {
@@ -62,13 +65,14 @@ func (v *View) PoolOf(svc lb.Service, a netip.Addr) lb.PoolName {
 	return svc.RecordedPool(a)
 }
 
-// inPool reports whether [View.PoolOf] finds a pool for any address of the Service. If svc.Pool is set, the result is
-// true for any Service with an address.
+// inPool reports whether [View.PoolOf] finds a pool for any address of the Service. If svc.Pool is
+// set, the result is true for any Service with an address.
 func (v *View) inPool(svc lb.Service) bool {
 	return slices.ContainsFunc(svc.Addresses, func(a netip.Addr) bool { return v.PoolOf(svc, a) != "" })
 }
 
-// endpointsFor returns the endpoints that have the IP family of an address. Only these endpoints get its traffic.
+// endpointsFor returns the endpoints that have the IP family of an address. Only these endpoints
+// get its traffic.
 func endpointsFor(a netip.Addr, endpoints []lb.Endpoint) []lb.Endpoint {
 	other := func(e lb.Endpoint) bool { return e.IPv6 == a.Is4() }
 	if !slices.ContainsFunc(endpoints, other) {

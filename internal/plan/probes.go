@@ -8,13 +8,14 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// DetectsConflicts reports whether an address is in a pool that looks for other machines with its addresses.
+// DetectsConflicts reports whether an address is in a pool that looks for other machines with its
+// addresses.
 func (p *Planner) DetectsConflicts(a netip.Addr) bool {
 	return slices.ContainsFunc(p.view.Config.Pools, func(pool lb.Pool) bool { return pool.Contains(a) && pool.DetectsConflicts(a) })
 }
 
-// Probers yields the nodes that can find out whether another machine uses an address, sorted. These are the nodes that could announce it for
-// some Service.
+// Probers yields the nodes that can find out whether another machine uses an address, sorted. These
+// are the nodes that could announce it for some Service.
 func (p *Planner) Probers(a netip.Addr) iter.Seq[lb.NodeName] {
 	return p.connectedTo(a, p.advertising(a))
 }
@@ -32,7 +33,8 @@ func (p *Planner) advertising(a netip.Addr) []l2Advertisement {
 	return p.layer2Planner.byPool[p.view.PoolOf(lb.Service{}, a)]
 }
 
-// connectedTo yields the nodes in the network of an address. If the advertisements select none, it yields the nodes with any permitted link.
+// connectedTo yields the nodes in the network of an address. If the advertisements select none, it
+// yields the nodes with any permitted link.
 func (p *Planner) connectedTo(a netip.Addr, ads []l2Advertisement) iter.Seq[lb.NodeName] {
 	return func(yield func(lb.NodeName) bool) {
 		found := len(ads) == 0
@@ -57,7 +59,8 @@ func (p *Planner) connectedTo(a netip.Addr, ads []l2Advertisement) iter.Seq[lb.N
 	}
 }
 
-// ProbeLinks returns the links of this node on which another machine with an address would be a conflict. Other networks may use the same addresses.
+// ProbeLinks returns the links of this node on which another machine with an address would be a
+// conflict. Other networks may use the same addresses.
 func (p *Planner) ProbeLinks(a netip.Addr) (links []string) {
 	ads := p.advertising(a)
 	inNetwork := connection(ads, p.view.Node, p.own, a) == onLink

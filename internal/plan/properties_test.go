@@ -56,7 +56,8 @@ func randomCluster(r *rand.Rand) randomized {
 	return c
 }
 
-// randomReports returns what speakers report. Either all speakers report their networks, or none does. MetalLB's speakers report no networks.
+// randomReports returns what speakers report. Either all speakers report their networks, or none
+// does. MetalLB's speakers report no networks.
 func randomReports(r *rand.Rand, nodes []lb.Node) map[lb.NodeName]plan.Report {
 	out, known := map[lb.NodeName]plan.Report{}, r.IntN(3) > 0
 	for _, n := range nodes {
@@ -133,7 +134,8 @@ func (c randomized) verdicts(svc lb.Service) map[lb.NodeName]lb.Layer2Verdict {
 	return out
 }
 
-// owners returns the nodes that consider themselves the owner of an address, even if they have no usable link.
+// owners returns the nodes that consider themselves the owner of an address, even if they have no
+// usable link.
 func owners(verdicts map[lb.NodeName]lb.Layer2Verdict, a netip.Addr) []lb.NodeName {
 	var out []lb.NodeName
 	for n, v := range verdicts {

@@ -11,16 +11,19 @@ import (
 
 // Report holds what a speaker reports about its node.
 type Report struct {
-	// Networks lists the networks in which the node can announce: see [Networks]. Nil means that they are unknown, as with speakers of MetalLB.
+	// Networks lists the networks in which the node can announce: see [Networks]. Nil means that
+	// they are unknown, as with speakers of MetalLB.
 	Networks []lb.Network
 	// Lost lists the networks of links that have no carrier, or reach no other node.
 	Lost []lb.Network
-	// NotForwarding lists the sysctls that turn the forwarding of packets off: see [lb.ForwardingSetting].
+	// NotForwarding lists the sysctls that turn the forwarding of packets off: see
+	// [lb.ForwardingSetting].
 	NotForwarding []string
 }
 
-// reach rates how well a node can announce an address. Clients send ARP and NDP requests in the network that contains the address, so
-// nodes in that network rate highest. If there is no such node, any node with a link can announce: a router may have a route to the address.
+// reach rates how well a node can announce an address. Clients send ARP and NDP requests in the
+// network that contains the address, so nodes in that network rate highest. If there is no such
+// node, any node with a link can announce: a router may have a route to the address.
 type reach int
 
 const (
@@ -53,7 +56,8 @@ func (p *layer2Planner) reachWith(report Report, ads []l2Advertisement, node lb.
 	return r
 }
 
-// lostLinkToClients reports whether a node has lost the link that clients probably use for an address outside all known networks.
+// lostLinkToClients reports whether a node has lost the link that clients probably use for an
+// address outside all known networks.
 func (p *layer2Planner) lostLinkToClients(report Report, ads []l2Advertisement, node lb.NodeName, a netip.Addr) bool {
 	if len(report.Lost) == 0 || p.view.HasMetalLB {
 		return false
@@ -61,8 +65,8 @@ func (p *layer2Planner) lostLinkToClients(report Report, ads []l2Advertisement, 
 	return !p.inKnownNetwork(a) && lostPlainLink(ads, node, report, a) != ""
 }
 
-// lostPlainLink returns the name of a permitted link without an address that the node has lost, or "". If an address is in no known network,
-// its clients are probably on such a link.
+// lostPlainLink returns the name of a permitted link without an address that the node has lost, or
+// "". If an address is in no known network, its clients are probably on such a link.
 func lostPlainLink(ads []l2Advertisement, node lb.NodeName, report Report, a netip.Addr) string {
 	for _, n := range report.Lost {
 		if n.HasFamily(a) && !lb.HasAddress(report.Lost, n.Link) && permits(ads, node, n.Link) {
@@ -91,7 +95,8 @@ func (p *layer2Planner) whyUnreachable(ads []l2Advertisement, owner lb.NodeName,
 		}
 		return ""
 	}
-	// An owner outside a known network is reached through a router, unless it has lost its own link to that network.
+	// An owner outside a known network is reached through a router, unless it has lost its own link
+	// to that network.
 	concerned := p.eligible
 	if p.inKnownNetwork(a) {
 		concerned = []lb.NodeName{owner}
@@ -109,7 +114,8 @@ func (p *layer2Planner) whyUnreachable(ads []l2Advertisement, owner lb.NodeName,
 	return ""
 }
 
-// notForwarding returns a sysctl that is 0, if the node forwards packets for an address on none of the links on which they can arrive.
+// notForwarding returns a sysctl that is 0, if the node forwards packets for an address on none of
+// the links on which they can arrive.
 func notForwarding(ads []l2Advertisement, node lb.NodeName, report Report, a netip.Addr) (setting string) {
 	if len(report.NotForwarding) == 0 {
 		return ""
@@ -127,8 +133,8 @@ func notForwarding(ads []l2Advertisement, node lb.NodeName, report Report, a net
 	return setting
 }
 
-// answersIn reports whether a node would answer for an address in one of its networks. A node that is in the network of the address (inNetwork)
-// answers only there.
+// answersIn reports whether a node would answer for an address in one of its networks. A node that
+// is in the network of the address (inNetwork) answers only there.
 func answersIn(n lb.Network, ads []l2Advertisement, node lb.NodeName, a netip.Addr, inNetwork bool) bool {
 	if inNetwork && !n.Contains(a) {
 		return false
@@ -156,8 +162,9 @@ func (p *layer2Planner) inKnownNetwork(a netip.Addr) bool {
 	return slices.ContainsFunc(p.prefixes, func(n netip.Prefix) bool { return n.Contains(a) })
 }
 
-// ElectsLike reports whether the two planners elect the same owner for each unshared address whose owner is still a candidate. It assumes that
-// this planner differs from the earlier one only by nodes that have lost networks or their speaker. It says nothing about Services that need homes.
+// ElectsLike reports whether the two planners elect the same owner for each unshared address whose
+// owner is still a candidate. It assumes that this planner differs from the earlier one only by
+// nodes that have lost networks or their speaker. It says nothing about Services that need homes.
 func (p *Planner) ElectsLike(earlier *Planner) bool {
 	if p.graded != nil || earlier.graded != nil { // grades are relative, so each node counts
 		return false
@@ -190,7 +197,8 @@ func knownPrefixes(reports map[lb.NodeName]Report, nodes []lb.NodeName) []netip.
 	return out
 }
 
-// Networks returns the networks in which a node can announce. Link-local networks do not count, because they are the same on every link.
+// Networks returns the networks in which a node can announce. Link-local networks do not count,
+// because they are the same on every link.
 func Networks(links []lb.Link) []lb.Network {
 	var out []lb.Network
 	for _, l := range links {
@@ -221,9 +229,10 @@ func networksOf(l lb.Link, family netip.Addr) []lb.Network {
 	return out
 }
 
-// answeringLinks returns the links on which this node answers for an address, or nil for all links. The result omits the links without
-// a network if the advertisements do not restrict the links, and if some link is in the network of the address. A link without a network,
-// such as a macvlan, often leads to the same segment. If the node answered on both links, clients would get two MAC addresses.
+// answeringLinks returns the links on which this node answers for an address, or nil for all links.
+// The result omits the links without a network if the advertisements do not restrict the links, and
+// if some link is in the network of the address. A link without a network, such as a macvlan, often
+// leads to the same segment. If the node answered on both links, clients would get two MAC addresses.
 func (p *layer2Planner) answeringLinks(a netip.Addr, permitted []string) (out []string) {
 	hasNetwork := func(n lb.Network) bool { return n.HasFamily(a) && n.Addr.Bits() > 0 }
 	if permitted != nil || !slices.ContainsFunc(p.own, func(n lb.Network) bool { return n.Contains(a) }) ||

@@ -6,8 +6,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Relays returns the nodes to which this node passes the ICMP error "packet too big": one Relay for each address of a Service and each
-// BGPAdvertisement that asks for it. A deleted Service is nil, and has none.
+// Relays returns the nodes to which this node passes the ICMP error "packet too big": one Relay for
+// each address of a Service and each BGPAdvertisement that asks for it. A deleted Service is nil,
+// and has none.
 //
 // Sessions and grades do not count. A needless copy does no harm.
 func (p *bgpPlanner) Relays(s *ServiceEndpoints) (out []lb.Relay) {

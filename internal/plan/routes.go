@@ -9,7 +9,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Routes holds the routes that this node advertises to each peer, for all Services. It is not safe for concurrent use.
+// Routes holds the routes that this node advertises to each peer, for all Services. It is not safe
+// for concurrent use.
 type Routes struct {
 	byService map[lb.ServiceKey][]lb.AdvertisedRoute
 	byPeer    map[lb.PeerName]*mergedList[netip.Prefix, lb.Route]
@@ -46,8 +47,8 @@ func (r *Routes) of(peer lb.PeerName) *mergedList[netip.Prefix, lb.Route] {
 	return r.byPeer[peer]
 }
 
-// Sessions returns a session for each peer, sorted by name. Peers without routes get a session, too. The result is a snapshot: later
-// calls do not modify it.
+// Sessions returns a session for each peer, sorted by name. Peers without routes get a session,
+// too. The result is a snapshot: later calls do not modify it.
 func (r *Routes) Sessions(peers []lb.Peer) []lb.Session {
 	out := make([]lb.Session, 0, len(peers))
 	for _, p := range peers {
@@ -60,10 +61,12 @@ func (r *Routes) Sessions(peers []lb.Peer) []lb.Session {
 	return out
 }
 
-// mergeRoutes merges two routes that have the same prefix and come from different Services or advertisements. The result has
-// the communities of both, and the higher weight. For the other attributes, it takes the values that a router would prefer
-// (RFC 4271, section 9.1.2): the highest LOCAL_PREF, the shortest path, the lowest MED. A missing MED counts as the lowest.
-// So a shared or aggregated route terminates only if all its Services do: the others may have no endpoint on another node.
+// mergeRoutes merges two routes that have the same prefix and come from different Services or
+// advertisements. The result has the communities of both, and the higher weight. For the other
+// attributes, it takes the values that a router would prefer (RFC 4271, section 9.1.2): the highest
+// LOCAL_PREF, the shortest path, the lowest MED. A missing MED counts as the lowest. So a shared or
+// aggregated route terminates only if all its Services do: the others may have no endpoint on
+// another node.
 func mergeRoutes(a, b lb.Route) lb.Route {
 	return lb.Route{Prefix: a.Prefix, Attributes: lb.Attributes{
 		LocalPref:        max(a.LocalPref, b.LocalPref),

@@ -108,7 +108,8 @@ func randomRoutes(r *rand.Rand) []lb.AdvertisedRoute {
 	return out
 }
 
-// The sessions depend only on the current routes of all Services. Later calls do not change the sessions that an earlier call returned.
+// The sessions depend only on the current routes of all Services. Later calls do not change the
+// sessions that an earlier call returned.
 func TestSessionsDoNotDependOnHistory(t *testing.T) {
 	peers := []lb.Peer{{Name: "spine"}, {Name: "tor"}, {Name: "new"}}
 	for seed := range uint64(rounds) {

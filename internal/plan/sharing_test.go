@@ -14,7 +14,8 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// sharing returns a Service that has a sharing key, and endpoints on the given nodes. A lower creation time makes the Service older.
+// sharing returns a Service that has a sharing key, and endpoints on the given nodes. A lower
+// creation time makes the Service older.
 func sharing(name string, created int, addresses []netip.Addr, nodes ...lb.NodeName) plan.ServiceEndpoints {
 	s := plan.ServiceEndpoints{Service: lb.Service{
 		Key:       lb.ServiceKey{Namespace: "default", Name: name},

@@ -8,13 +8,14 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// The addresses of one family of a Service should be on different nodes, and each should stay where it is when other addresses or other nodes come
-// and go. No ranking gives both, so the controller records a home for each address (homes.go). Among the candidates with the least penalties,
-// the owner of an address is:
+// The addresses of one family of a Service should be on different nodes, and each should stay where
+// it is when other addresses or other nodes come and go. No ranking gives both, so the controller
+// records a home for each address (homes.go). Among the candidates with the least penalties, the
+// owner of an address is:
 //
 //  1. its home
-//  2. or else the first-ranked of the nodes that are home to the fewest addresses. That order is the same whichever nodes work, so a failure
-//     moves only the addresses of the failed node.
+//  2. or else the first-ranked of the nodes that are home to the fewest addresses. That order is
+//     the same whichever nodes work, so a failure moves only the addresses of the failed node.
 //  3. for an address that has no home yet, the first-ranked of the nodes that own the fewest addresses
 
 // spreads reports whether each address of a Service has its own election.
@@ -65,7 +66,8 @@ func loadsOf(placed lb.Homes, a netip.Addr) map[lb.NodeName]int {
 	return loads
 }
 
-// leastLoaded returns the candidate with the least penalties. If there are several, the lowest load decides, and then the ranking.
+// leastLoaded returns the candidate with the least penalties. If there are several, the lowest load
+// decides, and then the ranking.
 func leastLoaded(key netip.Addr, among candidates, loads map[lb.NodeName]int) owner {
 	nodes := leastPenalized(among.nodes)
 	lowest := math.MaxInt

@@ -188,7 +188,8 @@ func TestANodeThatReturnsGetsTheSameAddress(t *testing.T) {
 	}
 }
 
-// Clients stay with a node in these cases. With a new home, the end of the drain time would break their connections.
+// Clients stay with a node in these cases. With a new home, the end of the drain time would break
+// their connections.
 func TestHomesOutlastARestartAndACordon(t *testing.T) {
 	w := newWide(t, 5, "10.0.0.1", "10.0.0.2", "10.0.0.3")
 	w.record()

@@ -89,7 +89,8 @@ func TestTheLastChoiceDoesNotWaitForTheWeight(t *testing.T) {
 	}
 }
 
-// The pods of the first Service, at 10.0.0.1, terminate on this node. The cases differ in the second Service.
+// The pods of the first Service, at 10.0.0.1, terminate on this node. The cases differ in the
+// second Service.
 func TestAMergedRouteIsTheLastChoiceOnlyIfAllItsPartsAre(t *testing.T) {
 	type ads = []lb.BGPAdvertisement
 	replaced, stays := []lb.Endpoint{terminatingHere, readyThere}, []lb.Endpoint{readyHere}

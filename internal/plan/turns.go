@@ -7,8 +7,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Turns returns when this node restarts its sessions with each peer. Up to [lb.MaxTurns] nodes have a turn each, in the order of their
-// names. More nodes share the turns, but not the only nodes of a route.
+// Turns returns when this node restarts its sessions with each peer. Up to [lb.MaxTurns] nodes have
+// a turn each, in the order of their names. More nodes share the turns, but not the only nodes of a
+// route.
 func (p *bgpPlanner) Turns(services iter.Seq[*ServiceEndpoints]) map[lb.PeerName]lb.Turn {
 	out := map[lb.PeerName]lb.Turn{}
 	for _, peer := range p.Peers() {
@@ -22,7 +23,8 @@ func (p *bgpPlanner) Turns(services iter.Seq[*ServiceEndpoints]) map[lb.PeerName
 	return out
 }
 
-// partners returns, for each node, the earlier nodes with which it must not share a turn. One such pair is enough to keep a route.
+// partners returns, for each node, the earlier nodes with which it must not share a turn. One such
+// pair is enough to keep a route.
 func (p *bgpPlanner) partners(group lb.TurnGroup, services iter.Seq[*ServiceEndpoints]) map[lb.NodeName][]lb.NodeName {
 	advertises := map[lb.NodeName]bool{}
 	for _, n := range p.view.Nodes {
@@ -48,7 +50,8 @@ func (p *bgpPlanner) partners(group lb.TurnGroup, services iter.Seq[*ServiceEndp
 	return out
 }
 
-// turnOf deals out the turns by rank, up to the given node. A node skips the turns of its partners, unless they have all turns.
+// turnOf deals out the turns by rank, up to the given node. A node skips the turns of its partners,
+// unless they have all turns.
 func turnOf(node lb.NodeName, group lb.TurnGroup, partners map[lb.NodeName][]lb.NodeName) lb.Turn {
 	count := group.TurnCount()
 	if count == 0 {

@@ -17,8 +17,9 @@ type Unannounced struct {
 	Message string
 }
 
-// ExplainUnannounceable returns why no node can announce a Service, whatever its endpoints are. The Service must have an
-// address. Like [Planner.ExplainUnannounced], it considers all nodes; View.Node and View.Links do not matter.
+// ExplainUnannounceable returns why no node can announce a Service, whatever its endpoints are. The
+// Service must have an address. Like [Planner.ExplainUnannounced], it considers all nodes;
+// View.Node and View.Links do not matter.
 func (p *Planner) ExplainUnannounceable(svc lb.Service) Unannounced {
 	if !p.view.inPool(svc) {
 		return noPool
@@ -30,7 +31,8 @@ func (p *Planner) ExplainUnannounceable(svc lb.Service) Unannounced {
 	return combine(layer2, bgp)
 }
 
-// ExplainUnannounced returns why no node announces a Service. Call it only for a Service that has an address and is not announced.
+// ExplainUnannounced returns why no node announces a Service. Call it only for a Service that has
+// an address and is not announced.
 func (p *Planner) ExplainUnannounced(svc lb.Service, endpoints []lb.Endpoint) Unannounced {
 	if !p.view.inPool(svc) {
 		return noPool
@@ -51,7 +53,8 @@ func (p *Planner) IsAnnouncedExternally(svc lb.Service, addresses ...netip.Addr)
 	return len(addresses) > 0 && !slices.ContainsFunc(addresses, isOwn)
 }
 
-// explained returns the address and the pool to name in messages about a protocol: the first ones that it advertises, or else the first ones.
+// explained returns the address and the pool to name in messages about a protocol: the first ones
+// that it advertises, or else the first ones.
 func (p *Planner) explained(svc lb.Service, advertises func(lb.PoolName) bool) (netip.Addr, lb.PoolName) {
 	i := slices.IndexFunc(svc.Addresses, func(a netip.Addr) bool { return advertises(p.view.PoolOf(svc, a)) })
 	a := svc.Addresses[max(0, i)]
@@ -66,7 +69,8 @@ func (p *Planner) hasBGPAdvertisement(pool lb.PoolName) bool {
 	return slices.ContainsFunc(p.view.Config.BGPAdvertisements, func(ad lb.BGPAdvertisement) bool { return slices.Contains(ad.Pools, pool) })
 }
 
-// noPool does not name the address: another load balancer may keep changing the address, and each new message would cause a status update.
+// noPool does not name the address: another load balancer may keep changing the address, and each
+// new message would cause a status update.
 var noPool = Unannounced{lb.NoPool, "the address of the Service is in no pool"}
 
 // explanation holds the reason why no node announces a Service over one protocol.
@@ -74,7 +78,8 @@ type explanation struct {
 	Unannounced
 	// configured is true if an advertisement of this protocol selects the pool.
 	configured bool
-	// nodes lists the nodes that can announce the Service if they have endpoints, sorted. The list is empty if Reason is set.
+	// nodes lists the nodes that can announce the Service if they have endpoints, sorted. The list
+	// is empty if Reason is set.
 	nodes []lb.NodeName
 	// selected also lists the nodes of the advertisements that cannot.
 	selected []lb.NodeName
@@ -96,7 +101,8 @@ func because(reason lb.Reason, format string, args ...any) explanation {
 	return explanation{configured: true, Unannounced: Unannounced{reason, fmt.Sprintf(format, args...)}}
 }
 
-// combine returns the explanation of the configured protocol. If both protocols are configured, it joins their explanations.
+// combine returns the explanation of the configured protocol. If both protocols are configured, it
+// joins their explanations.
 func combine(layer2, bgp explanation) Unannounced {
 	switch {
 	case !bgp.configured || layer2.Unannounced == bgp.Unannounced:
@@ -125,7 +131,8 @@ func (p *Planner) withEndpoints(e explanation, svc lb.Service, endpoints []lb.En
 	return because(lb.AnnounceFailed, "%s", e.failure(nodes, endpoints))
 }
 
-// whyNotFromPods returns why none of the nodes with ready pods can announce a Service with local traffic.
+// whyNotFromPods returns why none of the nodes with ready pods can announce a Service with local
+// traffic.
 func (p *Planner) whyNotFromPods(e explanation, serving []lb.NodeName) explanation {
 	const prefix = "externalTrafficPolicy is Local, and "
 	if len(serving) == 0 { // the endpoints name no node
@@ -154,7 +161,8 @@ func (p *Planner) whyNotFromPods(e explanation, serving []lb.NodeName) explanati
 	return because(first, prefix+"ready pods are only %s", strings.Join(texts, " and "))
 }
 
-// podObstacles lists why the node of a pod does not announce, in the order in which the message names them.
+// podObstacles lists why the node of a pod does not announce, in the order in which the message
+// names them.
 var podObstacles = append(slices.Clone(nodeBlockers),
 	Unannounced{lb.NoMatchingPeer, "no selected BGPPeer carries the route from there"},
 	Unannounced{lb.NoLocalEndpoints, "not selected by an advertisement"},
@@ -209,7 +217,8 @@ func (p *Planner) overLayer2(svc lb.Service) explanation {
 	}}
 }
 
-// anyLink reports whether any of these nodes has a link for any address of the Service. A node with unknown links counts as having a link.
+// anyLink reports whether any of these nodes has a link for any address of the Service. A node with
+// unknown links counts as having a link.
 func (p *Planner) anyLink(svc lb.Service, ads []l2Advertisement, nodes []lb.NodeName) bool {
 	return slices.ContainsFunc(nodes, func(n lb.NodeName) bool {
 		return slices.ContainsFunc(svc.Addresses, func(a netip.Addr) bool { return p.reach(ads, n, a).hasLink() })
@@ -350,7 +359,8 @@ func (p *Planner) ableNodes(nodes []lb.NodeName) ([]lb.NodeName, explanation) {
 	return nil, because(first, "%s", strings.Join(messages, ", "))
 }
 
-// nodeBlockers lists the reasons why a node cannot announce, in the order in which the message names them.
+// nodeBlockers lists the reasons why a node cannot announce, in the order in which the message
+// names them.
 var nodeBlockers = []Unannounced{
 	{lb.NodeLabeledExcludeBalancers, "excluded by the label node.kubernetes.io/exclude-from-external-load-balancers"},
 	{lb.NodeNetworkUnavailable, "the condition NetworkUnavailable is True"},

@@ -7,9 +7,10 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Weights remembers the weights that this node has advertised. After each change of a weight, routers move some connections to other nodes.
-// If the Service has externalTrafficPolicy Local, these connections break. This type therefore ignores small changes, and
-// keeps at least WeightInterval between two changes. It is not safe for concurrent use.
+// Weights remembers the weights that this node has advertised. After each change of a weight,
+// routers move some connections to other nodes. If the Service has externalTrafficPolicy Local,
+// these connections break. This type therefore ignores small changes, and keeps at least
+// WeightInterval between two changes. It is not safe for concurrent use.
 type Weights struct {
 	byService map[lb.ServiceKey]map[netip.Prefix]advertisedWeight
 }
@@ -29,8 +30,9 @@ func NewWeights() *Weights {
 	return &Weights{byService: map[lb.ServiceKey]map[netip.Prefix]advertisedWeight{}}
 }
 
-// Damp overwrites the weights in a Service's routes with the weights to advertise now. If a change has to wait, Damp returns
-// the remaining time, but only in the first call that postpones the change. The caller must evaluate the Service again after that time.
+// Damp overwrites the weights in a Service's routes with the weights to advertise now. If a change
+// has to wait, Damp returns the remaining time, but only in the first call that postpones the
+// change. The caller must evaluate the Service again after that time.
 func (w *Weights) Damp(service lb.ServiceKey, routes []lb.AdvertisedRoute, now time.Time) (postponed time.Duration) {
 	before := w.byService[service]
 	delete(w.byService, service)

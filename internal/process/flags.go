@@ -16,7 +16,8 @@ type Flags struct {
 	MetricsPort int
 	Namespace   string
 	LogLevel    string
-	// LoadBalancerClass is the class of the Services to handle. An empty value selects the Services without a class.
+	// LoadBalancerClass is the class of the Services to handle. An empty value selects the Services
+	// without a class.
 	LoadBalancerClass string
 	// HealthPort is the port for /healthz and /readyz.
 	HealthPort   int
@@ -27,7 +28,8 @@ type Flags struct {
 	TLS            TLSFlags
 }
 
-// Register adds the flags to the set. The defaults come from the environment variables in MetalLB's manifests.
+// Register adds the flags to the set. The defaults come from the environment variables in MetalLB's
+// manifests.
 func (f *Flags) Register(fs *flag.FlagSet) {
 	fs.IntVar(&f.MetricsPort, "port", 9120, "HTTPS port for metrics; 0 disables metrics")
 	fs.StringVar(&f.Namespace, "namespace", os.Getenv("METALLB_NAMESPACE"), "namespace of the configuration (default: the namespace of the service account)")
@@ -46,8 +48,8 @@ func (f *Flags) Register(fs *flag.FlagSet) {
 	f.TLS.register(fs)
 }
 
-// Parse parses arguments. An empty value, as in --port= or --port "", selects the default. Helm charts and scripts pass empty values for
-// options that the user has not configured.
+// Parse parses arguments. An empty value, as in --port= or --port "", selects the default. Helm
+// charts and scripts pass empty values for options that the user has not configured.
 func Parse(fs *flag.FlagSet, args []string) error {
 	err := fs.Parse(withoutEmpty(fs, args))
 	if err == nil && fs.NArg() > 0 {

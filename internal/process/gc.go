@@ -9,15 +9,17 @@ import (
 )
 
 const (
-	// While collections follow each other within busyGC, the heap may grow by up to busyPercent, which is Go's default.
+	// While collections follow each other within busyGC, the heap may grow by up to busyPercent,
+	// which is Go's default.
 	busyGC, busyPercent = 2 * time.Second, 100
 	// calmGC is the time without a collection after which that memory goes back to the kernel.
 	calmGC = 5 * time.Second
 )
 
-// TuneGC sets how much the heap may grow between two garbage collections, in percent, unless the environment variable GOGC sets it. Most of
-// Herald's heap is cached objects, so a low value saves much memory at rest. During a burst of changes, it would cost a sixth of the CPU time, so
-// the heap may then grow further. The result ends the tuning.
+// TuneGC sets how much the heap may grow between two garbage collections, in percent, unless the
+// environment variable GOGC sets it. Most of Herald's heap is cached objects, so a low value saves
+// much memory at rest. During a burst of changes, it would cost a sixth of the CPU time, so the
+// heap may then grow further. The result ends the tuning.
 func TuneGC(percent int) (stop func()) {
 	if os.Getenv("GOGC") != "" {
 		return func() {}

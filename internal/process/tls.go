@@ -58,14 +58,16 @@ func (f *TLSFlags) check() error {
 	return nil
 }
 
-// Warn logs a minimum version that RFC 8996 deprecates. The flag accepts these versions, because MetalLB's flag does.
+// Warn logs a minimum version that RFC 8996 deprecates. The flag accepts these versions, because
+// MetalLB's flag does.
 func (f *TLSFlags) Warn(l log.Logger) {
 	if f.version == tls.VersionTLS10 || f.version == tls.VersionTLS11 {
 		level.Warn(l).Log("msg", "--tls-min-version allows an insecure TLS version: set VersionTLS12 or VersionTLS13", "version", f.minVersion)
 	}
 }
 
-// Apply sets the configuration of a server. It disables HTTP/2, which is prone to denial-of-service attacks.
+// Apply sets the configuration of a server. It disables HTTP/2, which is prone to denial-of-service
+// attacks.
 func (f *TLSFlags) Apply(c *tls.Config) {
 	c.MinVersion = f.version
 	c.CipherSuites = f.cipherSuites
@@ -73,8 +75,9 @@ func (f *TLSFlags) Apply(c *tls.Config) {
 	c.NextProtos = []string{"http/1.1"}
 }
 
-// LimitHandshakes refuses connections from a client that connects too often. Any pod in the cluster can connect, and each TLS handshake takes
-// about 3 ms of CPU time. Clients whose addresses have the same hash share one limit.
+// LimitHandshakes refuses connections from a client that connects too often. Any pod in the cluster
+// can connect, and each TLS handshake takes about 3 ms of CPU time. Clients whose addresses have
+// the same hash share one limit.
 func LimitHandshakes(c *tls.Config) {
 	seed := maphash.MakeSeed()
 	limits := [256]*rate.Limiter{}

@@ -22,7 +22,8 @@ func condition(reason lb.Reason, lines []string) metav1.Condition {
 	return metav1.Condition{Type: string(reason), Status: metav1.ConditionTrue, Reason: reason.InCamelCase(), Message: lb.Lines("", lines)}
 }
 
-// problemConditions returns one condition for each reason. One more holds all messages, because a column of "kubectl get" can show only one value.
+// problemConditions returns one condition for each reason. One more holds all messages, because a
+// column of "kubectl get" can show only one value.
 func problemConditions(n Node) (out []metav1.Condition) {
 	problems := map[lb.Reason][]string{}
 	maps.Copy(problems, n.Problems)

@@ -15,7 +15,8 @@ type Controller struct {
 	AssignmentPaused bool
 }
 
-// EncodeController returns status.controller, and the conditions that repeat it for people. Both are nil if no guard is missing.
+// EncodeController returns status.controller, and the conditions that repeat it for people. Both
+// are nil if no guard is missing.
 func EncodeController(c Controller) (*v1beta1.ControllerReport, []metav1.Condition) {
 	if len(c.MissingGuards) == 0 {
 		return nil, nil

@@ -93,7 +93,8 @@ func encodeList[From, To any](values []From, limit int, encode func(From) To) (o
 	return out
 }
 
-// shorten returns the first characters of a text. It replaces bytes that are not UTF-8, as the way through JSON would.
+// shorten returns the first characters of a text. It replaces bytes that are not UTF-8, as the way
+// through JSON would.
 func shorten(text string, limit int) string {
 	characters := []rune(text)
 	return string(characters[:min(len(characters), limit)])

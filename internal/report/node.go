@@ -27,7 +27,8 @@ type Node struct {
 	Signs fitness.Signs
 	// WithoutAPI lists the other nodes whose speakers have lost the API server.
 	WithoutAPI []lb.NodeName
-	// Unforwarded lists announced addresses whose packets the kernel does not forward. Readers get the first of each network: see [Node.NetworkOf].
+	// Unforwarded lists announced addresses whose packets the kernel does not forward. Readers get
+	// the first of each network: see [Node.NetworkOf].
 	Unforwarded []Unforwarded
 	// Host is nil while the speaker starts.
 	Host     *lb.Host
@@ -43,15 +44,16 @@ type Node struct {
 	Conflicts []lb.Conflict
 	// Probe is the answer to the last request. It is nil unless the speaker can probe.
 	Probe *lb.ProbeResult
-	// Problems holds messages for people, by reason. Show them, but do not parse them. A speaker need not set those that follow from Links and
-	// ProxyDown.
+	// Problems holds messages for people, by reason. Show them, but do not parse them. A speaker
+	// need not set those that follow from Links and ProxyDown.
 	Problems map[lb.Reason][]string
 
 	// Unread says what [Decode] could not read. It is empty if it has read everything.
 	Unread string
 }
 
-// NetworkOf returns the network of the node that has an address. All other addresses of an IP family count as one network.
+// NetworkOf returns the network of the node that has an address. All other addresses of an IP
+// family count as one network.
 func (n Node) NetworkOf(a netip.Addr) netip.Prefix {
 	best, _ := a.Prefix(0)
 	if n.Links == nil {
@@ -67,21 +69,25 @@ func (n Node) NetworkOf(a netip.Addr) netip.Prefix {
 
 // Links says where a node can announce addresses.
 type Links struct {
-	// Networks is empty if the node has no usable link. In a decoded report, nil means that the networks are unknown.
+	// Networks is empty if the node has no usable link. In a decoded report, nil means that the
+	// networks are unknown.
 	Networks []lb.Network
 	// Lost lists the networks of links that have no carrier, or reach no other node.
 	Lost []lb.Network
-	// NotForwarding lists the sysctls that turn the forwarding of packets off: see [lb.ForwardingSetting].
+	// NotForwarding lists the sysctls that turn the forwarding of packets off: see
+	// [lb.ForwardingSetting].
 	NotForwarding []string
 }
 
-// Unforwarded is an address whose packets do not reach the pods. Message gives the cause and the remedy.
+// Unforwarded is an address whose packets do not reach the pods. Message gives the cause and the
+// remedy.
 type Unforwarded struct {
 	Address netip.Addr
 	Message string
 }
 
-// PauseTolerance is how long the other nodes wait for a node while it is silent. Origin tells people where the duration comes from.
+// PauseTolerance is how long the other nodes wait for a node while it is silent. Origin tells
+// people where the duration comes from.
 type PauseTolerance struct {
 	Duration time.Duration
 	Origin   string

@@ -9,7 +9,8 @@ import (
 
 var paceNames = map[lb.Pace]string{lb.Prompt: "Prompt", lb.Measured: "Measured", lb.AtRest: "AtRest"}
 
-// RequestPatch returns the merge patch that writes a request into spec.probe. It sets every field, so nothing remains of what was there.
+// RequestPatch returns the merge patch that writes a request into spec.probe. It sets every field,
+// so nothing remains of what was there.
 func RequestPatch(r lb.ProbeRequest) []byte {
 	probe := v1beta1.ProbeRequest{ID: int64(r.ID), Addresses: encodeList(r.Addresses, lb.MaxProbes, encodeAddress), Pace: paceNames[r.Pace]}
 	spec := v1beta1.ConfigurationStateSpec{Probe: &probe}
@@ -39,7 +40,8 @@ func decodeRequest(in *v1beta1.ProbeRequest) lb.ProbeRequest {
 	return r
 }
 
-// Inbox finds the new requests in the versions of a speaker's ConfigurationState. The zero value is ready for use.
+// Inbox finds the new requests in the versions of a speaker's ConfigurationState. The zero value is
+// ready for use.
 type Inbox struct {
 	started bool
 	// lastID is compared only for equality, so no stored ID can block later requests.

@@ -13,8 +13,9 @@ import (
 	"k8s.io/client-go/util/retry"
 )
 
-// The field managers of kubectl. This program shares them, so that users can change between "make deploy" and both kinds of
-// "kubectl apply". Each then removes the fields that only the previous manifest had.
+// The field managers of kubectl. This program shares them, so that users can change between
+// "make deploy" and both kinds of "kubectl apply". Each then removes the fields that only the
+// previous manifest had.
 // https://kubernetes.io/docs/reference/using-api/server-side-apply/#migration-between-client-side-and-server-side-apply
 const serverSideManager, clientSideManager = "kubectl", "kubectl-client-side-apply"
 
@@ -43,7 +44,8 @@ func (c *cluster) applyObject(ctx context.Context, object *unstructured.Unstruct
 	return err
 }
 
-// takeOverFields moves the fields of client-side apply to server-side apply. Otherwise, MetalLB's FRR containers would stay in the pods.
+// takeOverFields moves the fields of client-side apply to server-side apply. Otherwise, MetalLB's
+// FRR containers would stay in the pods.
 func (c *cluster) takeOverFields(ctx context.Context, object *unstructured.Unstructured) error {
 	live, err := c.resource(object).Get(ctx, object.GetName(), metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {

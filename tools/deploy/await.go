@@ -17,8 +17,9 @@ type progress struct {
 
 var errNoProgress = errors.New("no progress")
 
-// await polls until a step is done, or returns a problem. The timeout starts again when the step advances, because a large cluster needs
-// longer. Other errors are retried: the API server may be reached through an address that is moving.
+// await polls until a step is done, or returns a problem. The timeout starts again when the step
+// advances, because a large cluster needs longer. Other errors are retried: the API server may be
+// reached through an address that is moving.
 func await(ctx context.Context, timeout time.Duration, poll func() (progress, error)) error {
 	var best progress
 	for deadline := time.Now().Add(timeout); ; {

@@ -85,7 +85,8 @@ func loadContext(name string) (string, *rest.Config, error) {
 
 const permissionRemedy = "Herald has CRDs and ClusterRoles, so you need the role cluster-admin. Add CONTEXT=NAME to choose a context with this role."
 
-// explain adds a remedy to the error of a request. It returns err itself if that is nil or has a remedy.
+// explain adds a remedy to the error of a request. It returns err itself if that is nil or has a
+// remedy.
 func (c *cluster) explain(action string, err error) error {
 	if err == nil || errors.As(err, new(problem)) {
 		return err

@@ -9,7 +9,8 @@ import (
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 )
 
-// deploy pushes the images and installs Herald. It runs all checks that need no image before the build, which can take minutes.
+// deploy pushes the images and installs Herald. It runs all checks that need no image before the
+// build, which can take minutes.
 func deploy(ctx context.Context, s settings) error {
 	registry, err := newRegistry(s)
 	if err != nil {
@@ -66,7 +67,8 @@ func archives(ctx context.Context, s settings) (err error) {
 	return nil
 }
 
-// deployArchives installs Herald with the images that the user has imported. It builds nothing, so that the images still match.
+// deployArchives installs Herald with the images that the user has imported. It builds nothing, so
+// that the images still match.
 func deployArchives(ctx context.Context, s settings) error {
 	m, err := readManifest(writtenManifest)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && !m.imported() {
@@ -81,7 +83,8 @@ func deployArchives(ctx context.Context, s settings) error {
 	return c.install(ctx, m, s.migrate)
 }
 
-// connectForInstall connects to the cluster, and checks that Herald can be installed there. It changes nothing.
+// connectForInstall connects to the cluster, and checks that Herald can be installed there. It
+// changes nothing.
 func connectForInstall(ctx context.Context, s settings) (*cluster, error) {
 	m, err := readManifest(sourceManifest)
 	if err != nil {

@@ -32,7 +32,8 @@ configurations:
   - name-references.yaml
 `
 
-// writeFiles writes the manifest, the kustomization and the Helm values. It also writes the images, if they are in no registry.
+// writeFiles writes the manifest, the kustomization and the Helm values. It also writes the images,
+// if they are in no registry.
 func writeFiles(images imageSet) error {
 	source, err := os.ReadFile(sourceManifest)
 	if err != nil {

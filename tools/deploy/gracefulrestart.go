@@ -12,8 +12,8 @@ import (
 
 var bgpPeers = schema.GroupVersionResource{Group: "metallb.io", Version: "v1beta2", Resource: "bgppeers"}
 
-// warnOfBrokenConnections prints a warning if new speakers would break connections. An error stops nothing, because the installation may
-// be what repairs the cluster.
+// warnOfBrokenConnections prints a warning if new speakers would break connections. An error stops
+// nothing, because the installation may be what repairs the cluster.
 func (c *cluster) warnOfBrokenConnections(ctx context.Context) {
 	peers, err := c.dynamic.Resource(bgpPeers).Namespace(namespace).List(ctx, metav1.ListOptions{})
 	if err != nil {

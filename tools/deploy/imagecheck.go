@@ -17,8 +17,9 @@ const imageCheck = "herald-image-check"
 
 var imageCheckPods = metav1.ListOptions{LabelSelector: "app=" + imageCheck}
 
-// checkImages starts a pod with both images on each node. A rolling update stops the old pod before the node pulls the new image, so a
-// failed pull would leave the node without a speaker. The check also shortens the time between the old and the new pod.
+// checkImages starts a pod with both images on each node. A rolling update stops the old pod before
+// the node pulls the new image, so a failed pull would leave the node without a speaker. The check
+// also shortens the time between the old and the new pod.
 func (c *cluster) checkImages(ctx context.Context, m manifest) (err error) {
 	nodes, err := c.nodes(ctx)
 	if err != nil {
@@ -91,7 +92,8 @@ func (c *cluster) createPod(ctx context.Context, pod *corev1.Pod) error {
 	return c.explain("create a pod", err)
 }
 
-// secondPullTime lets the kubelet repeat a failed pull, which it does after about 10 s. A busy kubelet may have tried the first without the Secret.
+// secondPullTime lets the kubelet repeat a failed pull, which it does after about 10 s. A busy
+// kubelet may have tried the first without the Secret.
 const secondPullTime = 30 * time.Second
 
 func (c *cluster) awaitImages(ctx context.Context, m manifest) error {
@@ -137,7 +139,8 @@ func pullsOf(pods []corev1.Pod) (pulls imagePulls) {
 		case failed >= 0:
 			pulls.failed, pulls.cause = append(pulls.failed, pod.Spec.NodeName), statuses[failed].State.Waiting.Message
 		case pod.Status.Phase == corev1.PodFailed:
-			// The containers have run, or the node is too full for this pod. Herald's pods have a priority that makes room.
+			// The containers have run, or the node is too full for this pod. Herald's pods have a
+			// priority that makes room.
 		case len(statuses) == 0 || slices.ContainsFunc(statuses, func(s corev1.ContainerStatus) bool { return s.ImageID == "" }):
 			pulls.pending = append(pulls.pending, pod.Spec.NodeName)
 		}

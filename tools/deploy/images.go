@@ -26,7 +26,8 @@ var folders = map[string][]string{
 // users has the user of each image. The Dockerfile says why the speaker runs as root.
 var users = map[string]string{"controller": "65534:65534", "speaker": "0:0"}
 
-// importedImages is the prefix of images that are in no registry. Nobody can own a name in the domain "invalid" (RFC 2606).
+// importedImages is the prefix of images that are in no registry. Nobody can own a name in the
+// domain "invalid" (RFC 2606).
 const importedImages = "herald.invalid"
 
 // imageSet has the image of each component.
@@ -39,8 +40,8 @@ func (s imageSet) repository(component string) string { return s.prefix + "/" + 
 
 func (s imageSet) reference(component string) string { return s.repository(component) + ":" + s.tag }
 
-// buildImages compiles Herald. The tag depends on the content of the images. So each change of the source replaces the pods, even if it is
-// not committed, and a run without a change replaces none.
+// buildImages compiles Herald. The tag depends on the content of the images. So each change of the
+// source replaces the pods, even if it is not committed, and a run without a change replaces none.
 func buildImages(ctx context.Context, s settings, prefix string) (imageSet, error) {
 	for _, platform := range s.platforms {
 		say("Building for %s (the first time takes a few minutes)", platform)

@@ -18,7 +18,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/validate"
 )
 
-// enterClone enters a folder with Herald's manifest and tiny programs. The user has no cluster and no credentials.
+// enterClone enters a folder with Herald's manifest and tiny programs. The user has no cluster and
+// no credentials.
 func enterClone(t *testing.T) {
 	t.Helper()
 	manifest, references := read(t, "../../"+sourceManifest), read(t, "../../"+nameReferences)

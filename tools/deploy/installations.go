@@ -65,8 +65,8 @@ func installationsOf(workloads []workload) (found []installation) {
 	return found
 }
 
-// isComponent reports whether the workload is a controller or a speaker. In a chart, the user can change the label with the name, but
-// the programs still need their environment variables.
+// isComponent reports whether the workload is a controller or a speaker. In a chart, the user can
+// change the label with the name, but the programs still need their environment variables.
 func (w workload) isComponent() bool {
 	labels := w.pod.Labels
 	if !slices.Contains(components, labels["component"]) && !slices.Contains(components, labels["app.kubernetes.io/component"]) {
@@ -104,7 +104,8 @@ const migrationCost = "Services keep their addresses, but open connections break
 const readMigrate = "Herald can replace MetalLB node by node.\n" + migrationCost + "\n" +
 	"Read " + docs + "migrate/_index.md first.\n"
 
-// checkReplace returns an error unless the manifest may replace the installation. Next to it, two controllers would assign addresses.
+// checkReplace returns an error unless the manifest may replace the installation. Next to it, two
+// controllers would assign addresses.
 func (i installation) checkReplace(migrate bool) error {
 	p := problem{what: i.String() + "; nothing was changed"}
 	if !i.herald {
@@ -129,7 +130,8 @@ func (i installation) checkReplace(migrate bool) error {
 	return p
 }
 
-// checkRemove returns an error unless the installation comes from Herald's manifest. Other installations need the same CRDs and webhook.
+// checkRemove returns an error unless the installation comes from Herald's manifest. Other
+// installations need the same CRDs and webhook.
 func (i installation) checkRemove() error {
 	p := problem{what: i.String() + "; nothing was changed"}
 	switch {

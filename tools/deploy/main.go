@@ -1,5 +1,6 @@
-// Command deploy installs Herald from this clone into a cluster, and removes it. It needs no root, no kubectl and no container engine.
-// The Makefile runs it in the root folder. Each command is a target of the Makefile, and each setting is a variable:
+// Command deploy installs Herald from this clone into a cluster, and removes it. It needs no root,
+// no kubectl and no container engine. The Makefile runs it in the root folder. Each command is a
+// target of the Makefile, and each setting is a variable:
 //
 //	deploy deploy|push|archives|deploy-archives|undeploy NAME=VALUE...
 //

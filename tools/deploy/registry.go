@@ -15,7 +15,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/remote/transport"
 )
 
-// registry is the place that IMAGES names. The credentials are those of "docker login" or "podman login".
+// registry is the place that IMAGES names. The credentials are those of "docker login" or
+// "podman login".
 type registry struct {
 	repositories map[string]name.Repository // by component
 	transport    http.RoundTripper

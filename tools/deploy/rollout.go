@@ -59,7 +59,8 @@ func rolloutOf(controller *appsv1.Deployment, speaker *appsv1.DaemonSet) progres
 	}
 }
 
-// A pod can be ready for some seconds before it crashes, for example if a port is in use. So the rollout must stay complete for a while.
+// A pod can be ready for some seconds before it crashes, for example if a port is in use. So the
+// rollout must stay complete for a while.
 const settleTime, settleAfterCrash = 10 * time.Second, 30 * time.Second
 
 // stability has the time since which the rollout is complete and no container has restarted.

@@ -88,7 +88,8 @@ func parseSwitch(value string) (bool, error) {
 
 var platformName = regexp.MustCompile(`^linux/(?:(amd64|arm64|386|loong64|ppc64le|riscv64|s390x)|(arm)(?:/(v[67]))?)$`)
 
-// parsePlatforms returns each platform once, and in a fixed order, because the order changes the digest of an image.
+// parsePlatforms returns each platform once, and in a fixed order, because the order changes the
+// digest of an image.
 func parsePlatforms(names []string) (platforms []v1.Platform, err error) {
 	for _, name := range names {
 		match := platformName.FindStringSubmatch(name)

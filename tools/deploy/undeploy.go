@@ -12,7 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// undeploy removes Herald. The CRDs and the namespace stay unless the user purges them, because they hold the configuration.
+// undeploy removes Herald. The CRDs and the namespace stay unless the user purges them, because
+// they hold the configuration.
 func undeploy(ctx context.Context, s settings) error {
 	m, err := readManifest(sourceManifest)
 	if err != nil {
@@ -27,7 +28,8 @@ func undeploy(ctx context.Context, s settings) error {
 		return err
 	}
 	say("Removing Herald from context %q", c.context)
-	// The pods need their permissions until they end. The controller goes after the speakers, because it identifies Herald in a second run.
+	// The pods need their permissions until they end. The controller goes after the speakers,
+	// because it identifies Herald in a second run.
 	for _, objects := range []manifest{m.ofKind("DaemonSet"), m.ofKind("Deployment"), m.without("DaemonSet", "Deployment", "Namespace"), m.ofKind("Namespace")} {
 		if err := c.delete(ctx, objects); err != nil {
 			return err

@@ -100,7 +100,8 @@ func flat(value any) any {
 	return out
 }
 
-// The chart replaces MetalLB's official images by Herald's. It cannot do so for a mirror, because only the user knows the name of Herald's image there.
+// The chart replaces MetalLB's official images by Herald's. It cannot do so for a mirror, because
+// only the user knows the name of Herald's image there.
 func TestMirroredImagesOfMetalLBAreRefused(t *testing.T) {
 	for repository, refused := range map[string]bool{
 		"docker.io/bitnami/metallb-controller": true, "rancher/mirrored-metallb-controller": true,

@@ -205,7 +205,8 @@ func TestValuesOfBothPrograms(t *testing.T) {
 	}
 }
 
-// at returns the value at a path, as "kubectl get --output jsonpath" does. It returns "" if there is no value.
+// at returns the value at a path, as "kubectl get --output jsonpath" does. It returns "" if there
+// is no value.
 func at(t *testing.T, o object, path string) string {
 	t.Helper()
 	p := jsonpath.New(path).AllowMissingKeys(true)
@@ -265,7 +266,8 @@ func TestMisspelledValuesAreRefused(t *testing.T) {
 	}
 }
 
-// Users migrate with "helm upgrade metallb herald". That command fails if the selector of a workload changes, because selectors are immutable.
+// Users migrate with "helm upgrade metallb herald". That command fails if the selector of a
+// workload changes, because selectors are immutable.
 func TestNamesAndSelectorsAreThoseOfMetalLBsChart(t *testing.T) {
 	r := renderRelease(t, "metallb", "")
 	for kind, component := range map[string]string{"Deployment": "controller", "DaemonSet": "speaker"} {

@@ -1,2 +1,3 @@
-// Package helm has the tests of the Helm chart. It is a separate module, because Helm requires about a hundred other modules.
+// Package helm has the tests of the Helm chart. It is a separate module, because Helm requires
+// about a hundred other modules.
 package helm

@@ -250,7 +250,8 @@ func (i installed) checkReportPolicy(t *testing.T) {
 	i.checkPolicy(t, "configurationstates/status", i.speaker, i.controller)
 }
 
-// firstVerb finds the verb by which a policy recognizes the holders of a role. e2e/tests/packaging lets an API server evaluate the policies.
+// firstVerb finds the verb by which a policy recognizes the holders of a role. e2e/tests/packaging
+// lets an API server evaluate the policies.
 var firstVerb = regexp.MustCompile(`\.check\('([a-z-]+-only)'\)`)
 
 func (i installed) checkPolicy(t *testing.T, resource string, confined, free corev1.PodTemplateSpec) {

@@ -34,7 +34,8 @@ prometheus:
 networkpolicies: {enabled: true, defaultDeny: true}
 `
 
-// The objects of the chart may differ from those of the manifests in their names and labels. See mayDiffer for the other exceptions.
+// The objects of the chart may differ from those of the manifests in their names and labels. See
+// mayDiffer for the other exceptions.
 func TestTheChartHasTheSameObjectsAsTheManifests(t *testing.T) {
 	chart := comparable(render(t, everythingPlain).objects)
 	var plain []object
@@ -101,8 +102,9 @@ func neutralList(list []any) []any {
 	return out
 }
 
-// mayDiffer reports whether chart and manifests may have different values for a key. That applies to labels and selectors, the
-// annotation that keeps CRDs, explicit defaults, and the label with the name of the Prometheus job.
+// mayDiffer reports whether chart and manifests may have different values for a key. That applies
+// to labels and selectors, the annotation that keeps CRDs, explicit defaults, and the label with
+// the name of the Prometheus job.
 func mayDiffer(key string, value any, parent string) bool {
 	switch key {
 	case "app", "component", "helm.sh/chart":
@@ -124,7 +126,8 @@ func mayDiffer(key string, value any, parent string) bool {
 	return parent == "labels" && strings.HasPrefix(key, "app.kubernetes.io/")
 }
 
-// isDefaultSetting reports whether an item is a flag or an environment variable that the chart or the manifest sets to its default.
+// isDefaultSetting reports whether an item is a flag or an environment variable that the chart or
+// the manifest sets to its default.
 func isDefaultSetting(item any) bool {
 	if variable, ok := item.(map[string]any); ok {
 		isName := slices.Contains([]any{"METALLB_WEBHOOK_CONFIGURATION", "METALLB_WEBHOOK_SERVICE", "METALLB_PASSWORD_ROLE"}, variable["name"])

@@ -27,7 +27,8 @@ func metallbValues(t *testing.T) map[string]any {
 	return values
 }
 
-// changes holds test values for the settings that accept only certain words or structures. For other settings, changeOf derives one from the type.
+// changes holds test values for the settings that accept only certain words or structures. For
+// other settings, changeOf derives one from the type.
 var changes = map[string]any{
 	"imagePullSecrets":                                      []any{map[string]any{"name": "registry"}},
 	"tls.minVersion":                                        "VersionTLS12",
@@ -78,7 +79,8 @@ func TestEachValueOfMetalLBsChartHasAnEffectOrIsNamed(t *testing.T) {
 	}
 }
 
-// "helm upgrade --reuse-values" replaces all default values of the new chart by the values of the old release.
+// "helm upgrade --reuse-values" replaces all default values of the new chart by the values of the
+// old release.
 func TestReusedValuesOfMetalLBsChart(t *testing.T) {
 	herald := load(t)
 	herald.Values = metallbValues(t)
@@ -137,7 +139,8 @@ func changeOf(name string, value any) any {
 	return "changed"
 }
 
-// named reports whether the notes name a value, or a section that contains the value, such as speaker.frr.
+// named reports whether the notes name a value, or a section that contains the value, such as
+// speaker.frr.
 func named(notes string, path []string) bool {
 	words := strings.FieldsFunc(notes, func(r rune) bool { return unicode.IsSpace(r) || r == ',' })
 	for i := range path {

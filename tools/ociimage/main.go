@@ -1,8 +1,9 @@
-// Command ociimage creates a container image with static binaries, and writes it as an OCI archive. Given binaries for several
-// platforms, it creates a multi-platform image. It does not need a container engine. The same binaries and arguments give the same bytes.
-// It also creates a CycloneDX SBOM, adds the SBOM to the image, and writes a copy next to the archive. If the output file name ends in
-// .cdx.json, it writes only the SBOM.
-// The binaries keep their names, in the root directory. The first is the subject of the SBOM.
+// Command ociimage creates a container image with static binaries, and writes it as an OCI archive.
+// Given binaries for several platforms, it creates a multi-platform image. It does not need a
+// container engine. The same binaries and arguments give the same bytes. It also creates a
+// CycloneDX SBOM, adds the SBOM to the image, and writes a copy next to the archive. If the output
+// file name ends in .cdx.json, it writes only the SBOM. The binaries keep their names, in the root
+// directory. The first is the subject of the SBOM.
 //
 //	ociimage FLAGS BINARY...
 package main

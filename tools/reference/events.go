@@ -75,7 +75,8 @@ var events = []recorded{
 	{"Node", "Warning", []lb.Reason{lb.SpeakersUnreachable, lb.StatusContested, lb.TooManyNetworks, lb.NodeMisconfigured, lb.NetworksLost, lb.InvalidPauseTolerance}},
 }
 
-// eventsAndConditions lists what Herald reports on Kubernetes objects, with links to the explanation of each reason.
+// eventsAndConditions lists what Herald reports on Kubernetes objects, with links to the
+// explanation of each reason.
 func eventsAndConditions() (string, error) {
 	var out strings.Builder
 	out.WriteString("A condition shows what is true now. An event shows what happened, and disappears after an hour. For most objects, `kubectl describe` shows both. For a Service, it shows only the events. To see the conditions of a Service, run `kubectl get service NAME -o yaml`.\n\n")

@@ -1,5 +1,6 @@
-// Reference generates the reference pages of the website from Herald's code and manifests. Run it in the repository root as "reference CONTROLLER
-// SPEAKER DIRECTORY". CONTROLLER and SPEAKER are the paths of the two binaries.
+// Reference generates the reference pages of the website from Herald's code and manifests. Run it
+// in the repository root as "reference CONTROLLER SPEAKER DIRECTORY". CONTROLLER and SPEAKER are
+// the paths of the two binaries.
 package main
 
 import (

@@ -11,7 +11,8 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 )
 
-// This package lists environment variables, events and conditions by hand. These tests check the lists against the source code.
+// This package lists environment variables, events and conditions by hand. These tests check the
+// lists against the source code.
 
 func TestEveryEnvironmentVariableIsDescribed(t *testing.T) {
 	for name := range findInPrograms(t, regexp.MustCompile(`(?:Getenv|Setenv|intEnv)\("(\w+)"`)) {
@@ -45,7 +46,8 @@ func TestEveryConditionOfASpeakerIsListed(t *testing.T) {
 	}
 }
 
-// findInPrograms searches the source code of the controller and the speaker for a pattern. It returns the matches of the first capture group.
+// findInPrograms searches the source code of the controller and the speaker for a pattern. It
+// returns the matches of the first capture group.
 func findInPrograms(t *testing.T, pattern *regexp.Regexp) map[string]bool {
 	t.Helper()
 	found := map[string]bool{}

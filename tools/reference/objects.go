@@ -139,7 +139,8 @@ func typeOf(p apiextensionsv1.JSONSchemaProps) string {
 	return p.Type
 }
 
-// describe returns the description of a field. It adds the limits that the API server checks, unless the description already states them.
+// describe returns the description of a field. It adds the limits that the API server checks,
+// unless the description already states them.
 func describe(p apiextensionsv1.JSONSchemaProps, required bool) string {
 	text := strings.Join(strings.Fields(p.Description), " ")
 	if required {

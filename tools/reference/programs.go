@@ -172,7 +172,8 @@ func alerts() (string, error) {
 }
 
 var (
-	// templateValue matches a placeholder in the text of an alert, such as {{ $labels.pod }} or {{ $value }}.
+	// templateValue matches a placeholder in the text of an alert, such as {{ $labels.pod }} or {{
+	// $value }}.
 	templateValue = regexp.MustCompile(`\{\{ \$(?:labels\.)?(\w+)[^}]*\}\}`)
 	finalCommand  = regexp.MustCompile(`kubectl .*$`)
 )

@@ -13,15 +13,16 @@ import (
 
 const module = "github.com/herald-lb/herald"
 
-// rule limits which other packages of Herald a package may import. Every package may import internal/process/version, and every package that is not
-// pure may import internal/process/wake.
+// rule limits which other packages of Herald a package may import. Every package may import
+// internal/process/version, and every package that is not pure may import internal/process/wake.
 type rule struct {
 	mayImport []string
 	// parts is the folder with the parts of a program. They may import each other.
 	parts string
 	// reason explains why the package may not import more.
 	reason string
-	// pure means that the result of the package depends only on its arguments: no goroutine, clock, logger or client.
+	// pure means that the result of the package depends only on its arguments: no goroutine, clock,
+	// logger or client.
 	pure bool
 }
 
@@ -42,7 +43,8 @@ var (
 	core   = []string{"internal/lb", "internal/fitness", "internal/config", "internal/report", "internal/report/event"}
 )
 
-// rules says what each package may import. The control loops of the controller and of the speaker have the rule of their program: see ruleOf.
+// rules says what each package may import. The control loops of the controller and of the speaker
+// have the rule of their program: see ruleOf.
 var rules = map[string]rule{
 	"api":         {reason: independent},
 	"config":      {reason: independent},
@@ -135,7 +137,8 @@ var rules = map[string]rule{
 	"cmd/kubectl-herald": {reason: plugin, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/plan", "internal/diagnosis", "internal/diagnosis/clusterreader", "internal/diagnosis/statuspage", "internal/kube", "internal/kube/policy", "internal/controller/webhook", "internal/kube/access", "internal/diagnosis/arpquery", "internal/diagnosis/dhcpquery", "internal/diagnosis/adoption", "internal/diagnosis/doctor", "internal/diagnosis/prediction", "internal/diagnosis/proposal", "internal/diagnosis/reach", "internal/diagnosis/connect", "internal/apiaddress"})},
 }
 
-// impure lists packages whose results depend on more than their arguments. A pure package must not import them.
+// impure lists packages whose results depend on more than their arguments. A pure package must not
+// import them.
 var impure = []string{"net/http", "os", "github.com/go-kit/log", "k8s.io/client-go", "sigs.k8s.io/controller-runtime"}
 
 // wrapped maps a module to the only package that may import it, so that the module is easy to replace.
@@ -159,7 +162,8 @@ func TestImports(t *testing.T) {
 	}
 }
 
-// ruleOf returns the rule of a package. A package below internal/controller or internal/speaker is a part of that program, unless it has its own rule.
+// ruleOf returns the rule of a package. A package below internal/controller or internal/speaker is
+// a part of that program, unless it has its own rule.
 func ruleOf(name string) (rule, bool) {
 	if r, ok := rules[name]; ok {
 		return r, true
@@ -196,7 +200,8 @@ func (r rule) violation(importer, imported string) string {
 	return ""
 }
 
-// within returns a function that reports whether the imported package is at a given path or below that path.
+// within returns a function that reports whether the imported package is at a given path or below
+// that path.
 func within(imported string) func(path string) bool {
 	return func(path string) bool {
 		return imported == path || strings.HasPrefix(imported, path+"/")
@@ -247,7 +252,8 @@ func TestRulesNameExistingPackages(t *testing.T) {
 	}
 }
 
-// listed is the output of go list -json. It omits the imports of test files, because the rules do not apply to tests.
+// listed is the output of go list -json. It omits the imports of test files, because the rules do
+// not apply to tests.
 type listed struct {
 	ImportPath string
 	Imports    []string

@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// layer is a step in the order of the packages. A package imports only from its own layer and from lower ones, whatever the table of rules says.
+// layer is a step in the order of the packages. A package imports only from its own layer and from
+// lower ones, whatever the table of rules says.
 type layer int
 
 const (
@@ -24,7 +25,8 @@ func (l layer) String() string {
 	return [...]string{"values", "decisions", "I/O", "parts of programs", "programs"}[l]
 }
 
-// layerOf returns the layer of a package. A package in the folder of a program is a part of it, even if it is pure.
+// layerOf returns the layer of a package. A package in the folder of a program is a part of it,
+// even if it is pure.
 func layerOf(name string) layer {
 	isAt := func(paths ...string) bool { return slices.ContainsFunc(paths, within(name)) }
 	switch {

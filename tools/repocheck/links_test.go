@@ -14,7 +14,8 @@ var (
 	// link matches the target of a link or an image, in Markdown or HTML.
 	link = regexp.MustCompile(`(?:\]\(|\b(?:src|srcset|href)=")([^)"\s]+)`)
 	code = regexp.MustCompile("(?s)```.*?```|`[^`\n]+`")
-	// publishedCopy matches the URLs at which the website and the files of the repository are published.
+	// publishedCopy matches the URLs at which the website and the files of the repository are
+	// published.
 	publishedCopy = regexp.MustCompile(`^https://(herald-lb\.github\.io|github\.com/herald-lb/herald/(blob|tree))/`)
 	heading       = regexp.MustCompile(`(?m)^#+ (.*)$`)
 	notInAnchor   = regexp.MustCompile(`[^\pL\pN_ -]`)

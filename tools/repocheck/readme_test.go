@@ -46,7 +46,8 @@ func TestDocumentationContainsTheManifestOfTheDemo(t *testing.T) {
 	}
 }
 
-// The kubectl commands in the README and on the home page must also be on the page "Start", because the website test runs the commands of that page.
+// The kubectl commands in the README and on the home page must also be on the page "Start", because
+// the website test runs the commands of that page.
 func TestFirstCommandsAreThoseOfThePageStart(t *testing.T) {
 	start := readText(t, "website/content/docs/start/_index.md")
 	for _, file := range []string{"README.md", "website/content/_index.md"} {
@@ -62,7 +63,8 @@ func TestFirstCommandsAreThoseOfThePageStart(t *testing.T) {
 	}
 }
 
-// The release files do not exist before the first release, so the documentation must say that there is no release yet.
+// The release files do not exist before the first release, so the documentation must say that there
+// is no release yet.
 func TestDocumentationSaysWhetherThereIsARelease(t *testing.T) {
 	released := regexp.MustCompile(`(?m)^## v?\d`).MatchString(readText(t, "CHANGELOG.md"))
 	pages := []string{"README.md", "website/content/_index.md", "website/content/docs/start/_index.md"}

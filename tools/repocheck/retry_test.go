@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// If TestMain fails, gotestsum retries the package with a pattern that matches no test. Such a retry would always pass.
+// If TestMain fails, gotestsum retries the package with a pattern that matches no test. Such a
+// retry would always pass.
 func TestARetryAfterAFailedSetupRunsAllTests(t *testing.T) {
 	for flags, want := range map[string]string{
 		"-test.v -test.run=^$": "-test.v -test.run=.",

@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// No command runs a suite that e2e/suites.txt lacks, and "go test -run" passes if no test has the given name.
+// No command runs a suite that e2e/suites.txt lacks, and "go test -run" passes if no test has the
+// given name.
 func TestTheListOfSuitesMatchesTheTests(t *testing.T) {
 	tests := endToEndTests(t)
 	quick := map[string][]string{}

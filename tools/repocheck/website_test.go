@@ -28,7 +28,8 @@ func websitePages(t *testing.T) map[string]string {
 	return pages
 }
 
-// Either a test runs the commands of a page, or the page tells its readers that the commands are not tested.
+// Either a test runs the commands of a page, or the page tells its readers that the commands are
+// not tested.
 func TestCommandsOfTheWebsiteAreTested(t *testing.T) {
 	for name, page := range websitePages(t) {
 		if !strings.Contains(page, "```sh\n") {
@@ -43,7 +44,8 @@ func TestCommandsOfTheWebsiteAreTested(t *testing.T) {
 	}
 }
 
-// The pages about annotations and ports are written by hand, so the following tests compare them with the sources.
+// The pages about annotations and ports are written by hand, so the following tests compare them
+// with the sources.
 
 func TestEveryAnnotationIsDescribed(t *testing.T) {
 	page := readText(t, "website/content/docs/reference/annotations.md")
@@ -63,7 +65,8 @@ func TestEveryPortIsDescribed(t *testing.T) {
 	}
 }
 
-// inSources searches the files for a pattern, and returns the first group of each match. Each file must have a match.
+// inSources searches the files for a pattern, and returns the first group of each match. Each file
+// must have a match.
 func inSources(t *testing.T, pattern string, files ...string) (found []string) {
 	t.Helper()
 	for _, file := range files {

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// The owner of a GitHub action can move a tag to other code, but cannot change a commit. So workflows must pin each action to a commit.
+// The owner of a GitHub action can move a tag to other code, but cannot change a commit. So
+// workflows must pin each action to a commit.
 func TestWorkflowsPinActionsToCommits(t *testing.T) {
 	pinned := regexp.MustCompile(`^[\w./-]+@[0-9a-f]{40}$`)
 	for _, file := range workflows(t) {
@@ -20,8 +21,9 @@ func TestWorkflowsPinActionsToCommits(t *testing.T) {
 	}
 }
 
-// With "go-version-file", a workflow would get exactly the version in go.mod: the first release of that series, with all its known faults.
-// A line "toolchain" in go.mod would fail on a machine that is offline and has an older one.
+// With "go-version-file", a workflow would get exactly the version in go.mod: the first release of
+// that series, with all its known faults. A line "toolchain" in go.mod would fail on a machine that
+// is offline and has an older one.
 func TestWorkflowsUseTheLatestPatchOfGo(t *testing.T) {
 	series := inSources(t, `(?m)^go (\d+\.\d+)`, "go.mod")[0]
 	want := "go-version: " + series + ".x\n          check-latest: true"

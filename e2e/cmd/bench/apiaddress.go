@@ -18,7 +18,8 @@ import (
 
 var apiAddress = netip.MustParseAddr("192.168.10.10")
 
-// apiCluster is a cluster of three control-plane nodes that kubeadm has created. Herald or keepalived provides the address of its API server.
+// apiCluster is a cluster of three control-plane nodes that kubeadm has created. Herald or
+// keepalived provides the address of its API server.
 type apiCluster struct {
 	*trial
 	keepalived bool
@@ -31,7 +32,8 @@ func withBoth(measure func(apiCluster, context.Context) error) func(context.Cont
 	}
 }
 
-// withBothAtOnce is like withBoth, with a second lab for keepalived. It saves time if the result does not depend on a quiet machine.
+// withBothAtOnce is like withBoth, with a second lab for keepalived. It saves time if the result
+// does not depend on a quiet machine.
 func withBothAtOnce(measure func(apiCluster, context.Context) error) func(context.Context, *trial) error {
 	return func(ctx context.Context, t *trial) error {
 		second := *t
@@ -66,7 +68,8 @@ func (c apiCluster) create(ctx context.Context) error {
 	return c.cluster.RunKubeadm(ctx, netip.AddrPortFrom(apiAddress, herald.APIPort))
 }
 
-// restartKeepalived stands for a reboot: keepalived runs outside the nodes, so a power cut does not end it.
+// restartKeepalived stands for a reboot: keepalived runs outside the nodes, so a power cut does not
+// end it.
 func (c apiCluster) restartKeepalived(ctx context.Context, nodes ...lab.Host) (err error) {
 	for _, node := range nodes {
 		if c.keepalived {

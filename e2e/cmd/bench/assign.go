@@ -14,8 +14,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// assign measures the time from the moment at which a Service exists until it has an address. Each run has a new lab, which is quicker than
-// deleting the Services.
+// assign measures the time from the moment at which a Service exists until it has an address. Each
+// run has a new lab, which is quicker than deleting the Services.
 func assign(ctx context.Context, t *trial) error {
 	var paced, burstMedian, burstP99 []float64
 	for range t.runs {
@@ -60,7 +60,8 @@ func (t *trial) installController(ctx context.Context) (leader *corev1.Pod, err 
 	)
 }
 
-// timeToAddress creates Services at an interval, or as fast as possible if that is 0. It returns their times in milliseconds.
+// timeToAddress creates Services at an interval, or as fast as possible if that is 0. It returns
+// their times in milliseconds.
 func (t *trial) timeToAddress(ctx context.Context, leader *corev1.Pod, name string, count int, interval time.Duration) (s stats.Summary[float64], err error) {
 	watch, err := herald.WatchAssignments(ctx, t.cluster, bulkNamespace)
 	if err != nil {

@@ -26,7 +26,8 @@ type request struct{ account, pod, verb, resource string }
 
 func (r request) String() string { return r.verb + " " + r.resource }
 
-// changes reports whether the request is a write. The renewal of the leader's Lease does not count: it goes on whatever happens.
+// changes reports whether the request is a write. The renewal of the leader's Lease does not count:
+// it goes on whatever happens.
 func (r request) changes() bool {
 	return !slices.Contains([]string{"get", "list", "watch"}, r.verb) && r.resource != "leases"
 }

@@ -42,7 +42,8 @@ type trial struct {
 // trialLimit only ends trials that hang.
 const trialLimit = time.Hour
 
-// measure runs an experiment. This commit comes last, so that a shared lab has its manifest, with which both commits work.
+// measure runs an experiment. This commit comes last, so that a shared lab has its manifest, with
+// which both commits work.
 func (b *bench) measure(ctx context.Context, e experiment) (figures results, err error) {
 	this := trial{bench: b, experiment: e.name, commit: thisCommit, tested: b.root, runs: cmp.Or(b.runs, e.runs), figures: &figures, adding: new(sync.Mutex)}
 	trials := []trial{this}
@@ -85,13 +86,15 @@ func (t *trial) progress(format string, args ...any) {
 	fmt.Printf("%5.0f s  %-11s  %s\n", time.Since(t.began).Seconds(), t.commit, fmt.Sprintf(format, args...))
 }
 
-// add records a figure from its samples. The median of an even number is the mean of the middle two, so that two runs do not report the better one.
+// add records a figure from its samples. The median of an even number is the mean of the middle
+// two, so that two runs do not report the better one.
 func (t *trial) add(name, unit string, samples ...float64) {
 	s, n := slices.Sorted(slices.Values(samples)), len(samples)
 	t.addSpread(name, unit, spread{s[0], (s[(n-1)/2] + s[n/2]) / 2, s[n-1]})
 }
 
-// addMean is like add, but records the mean in place of the median. A median would hide work that is done once a minute.
+// addMean is like add, but records the mean in place of the median. A median would hide work that
+// is done once a minute.
 func (t *trial) addMean(name, unit string, samples ...float64) {
 	sum := 0.0
 	for _, s := range samples {

@@ -16,7 +16,8 @@ import (
 const (
 	routerASN = 64513
 	nodesASN  = 64512
-	// changedNode is the node that fails or is drained. It has no web pod, so only the routes through it matter.
+	// changedNode is the node that fails or is drained. It has no web pod, so only the routes
+	// through it matter.
 	changedNode lab.Host = "node1"
 
 	bgpAdvertisement = `---
@@ -55,7 +56,8 @@ type routed struct {
 	addresses []netip.Addr
 }
 
-// newRouted replaces the lab. "bfd" is the interval of BFD, or 0. The settings are further fields of the BGPPeer.
+// newRouted replaces the lab. "bfd" is the interval of BFD, or 0. The settings are further fields
+// of the BGPPeer.
 func (t *trial) newRouted(ctx context.Context, bfd time.Duration, settings string) (*routed, error) {
 	neighbour, objects := router.Neighbour{ASN: nodesASN, DualStack: true}, manifests.Service+routedPool+bgpAdvertisement
 	if bfd > 0 {

@@ -12,7 +12,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// bgpMoves counts the open connections that break during planned changes, with three ways in which the router chooses a node.
+// bgpMoves counts the open connections that break during planned changes, with three ways in which
+// the router chooses a node.
 func bgpMoves(ctx context.Context, t *trial) error {
 	r, err := t.newRouted(ctx, 0, "enableGracefulRestart: true")
 	if err != nil {
@@ -28,7 +29,8 @@ func bgpMoves(ctx context.Context, t *trial) error {
 	)
 }
 
-// countResilientMoves uses resilient hashing. If it is weighted, a drained node stays a next hop with the lowest weight.
+// countResilientMoves uses resilient hashing. If it is weighted, a drained node stays a next hop
+// with the lowest weight.
 func (r *routed) countResilientMoves(ctx context.Context, variant string, weighted bool) error {
 	groups, err := r.frr.StartResilient(ctx, r.addresses, weighted)
 	if err != nil {
@@ -43,7 +45,8 @@ func (r *routed) countResilientMoves(ctx context.Context, variant string, weight
 	return errors.Join(err, groups.Stop(ctx))
 }
 
-// countMoves drains a node, undoes that, and restarts the speakers. "await" returns when the router has the given number of drained nodes.
+// countMoves drains a node, undoes that, and restarts the speakers. "await" returns when the router
+// has the given number of drained nodes.
 func (r *routed) countMoves(ctx context.Context, variant string, await func(drained int) error) error {
 	if err := await(0); err != nil {
 		return err

@@ -19,7 +19,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// bulk is the state of the lab with many Services. Experiments and commits share it, because it takes minutes to fill.
+// bulk is the state of the lab with many Services. Experiments and commits share it, because it
+// takes minutes to fill.
 type bulk struct {
 	services int
 	// routed is true once BGP has replaced layer 2.
@@ -43,7 +44,8 @@ metadata: {name: bulk, namespace: metallb-system}
 `
 )
 
-// bulkService returns a Service without a node port, because there are too few. Its label makes kube-proxy ignore it.
+// bulkService returns a Service without a node port, because there are too few. Its label makes
+// kube-proxy ignore it.
 func bulkService(name string) *corev1.Service {
 	return &corev1.Service{
 		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"service.kubernetes.io/service-proxy-name": "none"}},
@@ -82,7 +84,8 @@ func (t *trial) fullBulk(ctx context.Context) error {
 	return t.growBulk(ctx, t.services)
 }
 
-// growBulk adds Services with an endpoint each. It waits until all are announced, and Herald has written everything.
+// growBulk adds Services with an endpoint each. It waits until all are announced, and Herald has
+// written everything.
 func (t *trial) growBulk(ctx context.Context, count int) error {
 	first := t.bulk.services
 	if first == count {
@@ -104,7 +107,8 @@ func (t *trial) growBulk(ctx context.Context, count int) error {
 	return t.awaitAnnounced(ctx)
 }
 
-// awaitAnnounced waits until Herald is quiet, and the condition of each Service says that it is announced.
+// awaitAnnounced waits until Herald is quiet, and the condition of each Service says that it is
+// announced.
 func (t *trial) awaitAnnounced(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
 	defer cancel()
@@ -157,7 +161,8 @@ func (t *trial) signal(ctx context.Context, pods []corev1.Pod, signal string) er
 	return concurrently(len(pods), func(i int) error { return herald.Signal(ctx, t.cluster, &pods[i], signal) })
 }
 
-// restartHerald replaces all processes of Herald by those of the tested commit. The pods stay, so their status objects stay valid.
+// restartHerald replaces all processes of Herald by those of the tested commit. The pods stay, so
+// their status objects stay valid.
 func (t *trial) restartHerald(ctx context.Context) error {
 	list := func(ctx context.Context) ([]corev1.Pod, error) {
 		controllers, err := herald.Pods(ctx, t.cluster, "controller")

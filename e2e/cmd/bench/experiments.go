@@ -14,7 +14,8 @@ type experiment struct {
 	simulated string
 	// standard experiments run by default, and compared ones also with the released commit.
 	standard, compared bool
-	// together means that both commits run at the same time, in two labs. That saves time where the labs mostly wait.
+	// together means that both commits run at the same time, in two labs. That saves time where the
+	// labs mostly wait.
 	together bool
 	runs     int
 	measure  func(context.Context, *trial) error
@@ -25,7 +26,8 @@ const (
 	bulkServices = "the kubelets, and the endpoints of the Services, which kube-proxy ignores"
 )
 
-// experiments is in the order in which they run. Those from "announce" to "memory" share a lab, and each needs the state that the earlier ones leave.
+// experiments is in the order in which they run. Those from "announce" to "memory" share a lab, and
+// each needs the state that the earlier ones leave.
 var experiments = []experiment{
 	{name: "idle", what: "3 nodes at rest: CPU, memory and API requests; CPU with a pause tolerance, and without a Service", standard: true, compared: true, together: true, measure: idle},
 	{name: "cable", what: "layer 2: the owner's cable is pulled", simulated: lightNodes, standard: true, compared: true, together: true, runs: 7, measure: sequence("cable")},

@@ -14,7 +14,8 @@ import (
 
 const pingAddress = "192.168.10.200"
 
-// pingObjects have a Service whose endpoint is the host "router", so that the owner forwards each packet in both directions.
+// pingObjects have a Service whose endpoint is the host "router", so that the owner forwards each
+// packet in both directions.
 const pingObjects = `
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
@@ -40,7 +41,8 @@ ports: [{name: tcp, port: 5201}, {name: udp, port: 5201, protocol: UDP}]
 endpoints: [{addresses: [192.168.10.1], nodeName: node1, conditions: {ready: true}}]
 `
 
-// loads are the options of iperf3. Small datagrams show a cost for each packet, which the large segments of TCP hide.
+// loads are the options of iperf3. Small datagrams show a cost for each packet, which the large
+// segments of TCP hide.
 var loads = []struct{ name, options string }{{"TCP", ""}, {"UDP with 64 bytes", "--udp --bitrate 0 --length 64"}}
 
 // pingThroughput measures what a node forwards with and without answerPing.
@@ -48,13 +50,15 @@ func pingThroughput(ctx context.Context, t *trial) error {
 	return t.compareThroughput(ctx, pingObjects, t.setAnswerPing)
 }
 
-// relayThroughput measures the same for relayPacketTooBig. The cost is that of the relay's socket, which sees all packets of the node.
-// So the traffic takes the same short way over layer 2, and no router is needed.
+// relayThroughput measures the same for relayPacketTooBig. The cost is that of the relay's socket,
+// which sees all packets of the node. So the traffic takes the same short way over layer 2, and no
+// router is needed.
 func relayThroughput(ctx context.Context, t *trial) error {
 	return t.compareThroughput(ctx, pingObjects+bgpAdvertisement, t.setRelay)
 }
 
-// compareThroughput measures with and without a setting. The order changes with each run, so that a drift of the machine cancels out.
+// compareThroughput measures with and without a setting. The order changes with each run, so that a
+// drift of the machine cancels out.
 func (t *trial) compareThroughput(ctx context.Context, objects string, set func(ctx context.Context, on bool) error) error {
 	err := steps(
 		func() error { return t.install(ctx, lab.Options{Light: true}, objects) },
@@ -122,7 +126,8 @@ func (t *trial) setRelay(ctx context.Context, on bool) error {
 	return herald.AwaitICMPSockets(ctx, t.cluster, sockets)
 }
 
-// iperf returns the Mbit/s that arrive. It tries again while the Service has no rules yet, or the server is still busy with the last run.
+// iperf returns the Mbit/s that arrive. It tries again while the Service has no rules yet, or the
+// server is still busy with the last run.
 func (t *trial) iperf(ctx context.Context, options string) (rate float64, err error) {
 	err = herald.Await(ctx, "a run of iperf3", func(ctx context.Context) (err error) {
 		rate, err = t.iperfOnce(ctx, "--client "+pingAddress+" "+options)

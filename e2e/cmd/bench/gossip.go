@@ -32,8 +32,9 @@ type simulation struct {
 // ringComplete is printed when each simulated speaker knows all members.
 const ringComplete = "the ring is complete"
 
-// patientTiming is the gossip timing of the simulated speakers. They share the CPU time of one process. With the default timing, they would take each
-// delay for a failure, and the resulting messages would cause further delays. They still report a silent member soon, as in a real ring.
+// patientTiming is the gossip timing of the simulated speakers. They share the CPU time of one
+// process. With the default timing, they would take each delay for a failure, and the resulting
+// messages would cause further delays. They still report a silent member soon, as in a real ring.
 const patientTiming = `{"TCPTimeout": "10s", "PushPullInterval": "10s", "ProbeTimeout": "700ms", "ProbeInterval": "1s", "GossipInterval": "200ms",
 	"GossipToTheDeadTime": "30s", "QueueCheckInterval": "30s", "RetransmitMult": 4, "SuspicionMult": 20, "SuspicionMaxTimeoutMult": 2,
 	"AwarenessMaxMultiplier": 8, "GossipNodes": 3, "HandoffQueueDepth": 1024, "UDPBufferSize": 1400}`
@@ -44,7 +45,8 @@ func anyService() ownership.Service {
 	return ownership.Service{Key: key, ServiceEndpoints: &plan.ServiceEndpoints{Service: lb.Service{Key: key}}}
 }
 
-// simulate runs the gossip and the state machine of each simulated speaker, until ctx ends. They report their networks, so the real speakers elect them.
+// simulate runs the gossip and the state machine of each simulated speaker, until ctx ends. They
+// report their networks, so the real speakers elect them.
 func simulate(ctx context.Context, file string) error {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -63,7 +65,8 @@ func simulate(ctx context.Context, file string) error {
 		if err != nil {
 			return err
 		}
-		// A speaker pings the next two nodes by name. Only the last two simulated speakers watch real nodes, so the others need not ping.
+		// A speaker pings the next two nodes by name. Only the last two simulated speakers watch
+		// real nodes, so the others need not ping.
 		machine := ownership.Config{Self: liveness.Contact{Name: lb.NodeName(name)}, Interval: 50 * time.Millisecond, Pings: liveness.Nobody}
 		if i >= simulatedSpeakers-2 {
 			machine.Pings = liveness.OnlyNodes

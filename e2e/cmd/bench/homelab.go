@@ -21,10 +21,11 @@ import (
 
 const (
 	homelabServices = 20
-	// homelabPause is the time between two connections to one Service. All clients together open 200 connections a second. More
-	// would slow down kube-proxy, which shares the cores with them.
+	// homelabPause is the time between two connections to one Service. All clients together open
+	// 200 connections a second. More would slow down kube-proxy, which shares the cores with them.
 	homelabPause = 100 * time.Millisecond
-	// homelabTimeout ends a connection before its SYN is repeated. A shorter one would count the slow answers of a busy machine as failures.
+	// homelabTimeout ends a connection before its SYN is repeated. A shorter one would count the
+	// slow answers of a busy machine as failures.
 	homelabTimeout = 900 * time.Millisecond
 	// longestOutage is longer than Kubernetes alone needs.
 	longestOutage = 90 * time.Second
@@ -59,14 +60,16 @@ metadata: {name: app-%[1]d}
 spec: {type: LoadBalancer, selector: {app: app-%[1]d}, ports: [{port: 80, targetPort: http}]}
 `
 
-// homelabCluster is a cluster of three control-plane nodes, with Services that have a pod on each node. Its programs are connected as kubeadm 1.34
-// does it: kube-proxy uses the shared address, pods use the Service "kubernetes", and all others use the API server of their node.
+// homelabCluster is a cluster of three control-plane nodes, with Services that have a pod on each
+// node. Its programs are connected as kubeadm 1.34 does it: kube-proxy uses the shared address,
+// pods use the Service "kubernetes", and all others use the API server of their node.
 type homelabCluster struct {
 	*trial
 	addresses []netip.Addr
 }
 
-// homelab cuts the power of each node in turn, and measures the time to the last failed connection of any Service.
+// homelab cuts the power of each node in turn, and measures the time to the last failed connection
+// of any Service.
 func homelab(ctx context.Context, t *trial) error {
 	c := &homelabCluster{trial: t}
 	if err := c.create(ctx); err != nil {
@@ -198,7 +201,8 @@ func (c *homelabCluster) create(ctx context.Context) error {
 	return nil
 }
 
-// awaitCalm waits until the cluster has recovered from the fault that ended at the given time, and returns who has which role.
+// awaitCalm waits until the cluster has recovered from the fault that ended at the given time, and
+// returns who has which role.
 func (c *homelabCluster) awaitCalm(ctx context.Context, since time.Time) (holders roleHolders, err error) {
 	nodes := c.cluster.NodeNames()
 	if err := herald.AwaitAPIMembers(ctx, c.cluster, apiAddress, nodes...); err != nil {
@@ -231,7 +235,8 @@ func (c *homelabCluster) checkPods(ctx context.Context) error {
 	return nil
 }
 
-// checkEndpoints returns an error unless each Service has a ready endpoint on each node. That includes the Service "kubernetes".
+// checkEndpoints returns an error unless each Service has a ready endpoint on each node. That
+// includes the Service "kubernetes".
 func (c *homelabCluster) checkEndpoints(ctx context.Context) error {
 	list, err := c.cluster.Client().DiscoveryV1().EndpointSlices("default").List(ctx, metav1.ListOptions{})
 	if err != nil {
@@ -247,7 +252,8 @@ func (c *homelabCluster) checkEndpoints(ctx context.Context) error {
 	return nil
 }
 
-// cutPower returns the time from the power cut to the start of the last failed connection. The trace watches the API server of the survivor.
+// cutPower returns the time from the power cut to the start of the last failed connection. The
+// trace watches the API server of the survivor.
 func (c *homelabCluster) cutPower(ctx context.Context, victim, survivor lab.Host) (time.Duration, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

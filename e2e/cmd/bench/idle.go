@@ -17,11 +17,12 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// warmUps is the age of the lab at the start of a measurement, in multiples of its length. For two minutes after their start, the speakers look for each other,
-// and gossip repeats each join.
+// warmUps is the age of the lab at the start of a measurement, in multiples of its length. For two
+// minutes after their start, the speakers look for each other, and gossip repeats each join.
 const warmUps = 2.25
 
-// installWeb creates a lab in which Herald announces one dual-stack Service. The kubelets are real, so they run the probes of the manifest.
+// installWeb creates a lab in which Herald announces one dual-stack Service. The kubelets are real,
+// so they run the probes of the manifest.
 func (t *trial) installWeb(ctx context.Context) error {
 	if err := t.install(ctx, lab.Options{Audit: accounts}, manifests.Pool+"---\n"+manifests.Service+"---\n"+manifests.Web); err != nil {
 		return err
@@ -163,7 +164,8 @@ func (t *trial) addResident(ctx context.Context, who string, processes []process
 	return nil
 }
 
-// addRequests records the requests per minute, in total and by verb and resource. Each pod gives one sample.
+// addRequests records the requests per minute, in total and by verb and resource. Each pod gives
+// one sample.
 func (t *trial) addRequests(who string, pods []*corev1.Pod, requests []request, took time.Duration) {
 	total, byKind := make([]float64, len(pods)), map[string][]float64{}
 	for _, r := range requests {

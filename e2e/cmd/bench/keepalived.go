@@ -14,7 +14,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// keepalivedConfig takes the priority, further settings and the address. The rest has the defaults of keepalived.conf(5).
+// keepalivedConfig takes the priority, further settings and the address. The rest has the defaults
+// of keepalived.conf(5).
 const keepalivedConfig = `
 vrrp_instance bench {
 	version 3
@@ -30,7 +31,8 @@ vrrp_instance bench {
 
 var virtualAddress = netip.MustParseAddr("192.168.10.200")
 
-// keepalived is the baseline for failover: three hosts without a cluster share an address by VRRP. The first has the highest priority.
+// keepalived is the baseline for failover: three hosts without a cluster share an address by VRRP.
+// The first has the highest priority.
 func keepalived(ctx context.Context, t *trial) error {
 	return steps(
 		func() error { return t.measureKeepalived(ctx, "defaults", "") },
@@ -70,7 +72,8 @@ func (t *trial) measureKeepalived(ctx context.Context, name, settings string) er
 	return nil
 }
 
-// cableOutage pulls a cable while a client opens connections, and plugs it in again when they succeed. It returns the outage in milliseconds.
+// cableOutage pulls a cable while a client opens connections, and plugs it in again when they
+// succeed. It returns the outage in milliseconds.
 func (t *trial) cableOutage(ctx context.Context, client, node lab.Host, address netip.Addr) (float64, error) {
 	clients, err := herald.StartClients(ctx, t.cluster, client, []netip.Addr{address})
 	if err != nil {
@@ -84,7 +87,8 @@ func (t *trial) cableOutage(ctx context.Context, client, node lab.Host, address 
 	return milliseconds(clients.Stop()[0].Outage), errors.Join(err, t.cluster.CableIn(ctx, node))
 }
 
-// measureKeepalivedLoad needs less time than Herald, because all work of keepalived repeats within a second.
+// measureKeepalivedLoad needs less time than Herald, because all work of keepalived repeats within
+// a second.
 func (t *trial) measureKeepalivedLoad(ctx context.Context, name string) error {
 	var processes []process
 	for _, node := range t.cluster.NodeNames() {

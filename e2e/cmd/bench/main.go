@@ -1,5 +1,5 @@
-// Bench measures Herald in the lab, beside the released commit. It prints the figures, stores them in results.json, and writes the tables of the
-// page Numbers. experiments.go lists what it measures.
+// Bench measures Herald in the lab, beside the released commit. It prints the figures, stores them
+// in results.json, and writes the tables of the page Numbers. experiments.go lists what it measures.
 package main
 
 import (
@@ -101,7 +101,8 @@ func run(ctx context.Context, o options) (err error) {
 	return errors.Join(err, store(o.root, all))
 }
 
-// commitOf names the commit of a clone. It adds "+" if files have changes, other than those that the benchmark writes.
+// commitOf names the commit of a clone. It adds "+" if files have changes, other than those that
+// the benchmark writes.
 func commitOf(ctx context.Context, root string) (string, error) {
 	head, err := exec.CommandContext(ctx, "git", "-C", root, "rev-parse", "--short=8", "HEAD").Output()
 	if err != nil {

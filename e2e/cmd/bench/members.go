@@ -56,7 +56,8 @@ func apiMembers(ctx context.Context, t *trial) error {
 	})
 }
 
-// startMembers runs the members for the address of the API server. Light nodes have no static pods, so the members run beside the nodes.
+// startMembers runs the members for the address of the API server. Light nodes have no static pods,
+// so the members run beside the nodes.
 func (t *trial) startMembers(ctx context.Context, nodes ...lab.Host) error {
 	program, err := filepath.Abs(filepath.Join(t.tested, "build", "bin", "speaker"))
 	if err != nil {

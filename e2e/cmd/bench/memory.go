@@ -15,7 +15,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab/router"
 )
 
-// advertisingNode is the only node with BGP sessions in the experiment "memory". It is the first, so the second result of [trial.pods] is its speaker.
+// advertisingNode is the only node with BGP sessions in the experiment "memory". It is the first,
+// so the second result of [trial.pods] is its speaker.
 const advertisingNode lab.Host = "node1"
 
 // memory measures a speaker that has started, and has sent the routes of all Services to FRR and BIRD.
@@ -68,7 +69,8 @@ func (t *trial) routeBulk(ctx context.Context) error {
 	)
 }
 
-// removeLayer2 removes what the earlier experiments have left. It leaves the speakers stopped, so that they do not follow each step.
+// removeLayer2 removes what the earlier experiments have left. It leaves the speakers stopped, so
+// that they do not follow each step.
 func (t *trial) removeLayer2(ctx context.Context) error {
 	return steps(
 		func() error { return t.freezeSpeakers(ctx) },

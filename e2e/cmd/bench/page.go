@@ -79,7 +79,8 @@ func (r results) render(page string) (string, error) {
 	return page, nil
 }
 
-// find returns an empty figure if the experiment has no results. If it has some, an unknown name is a mistake in the template.
+// find returns an empty figure if the experiment has no results. If it has some, an unknown name is
+// a mistake in the template.
 func (r results) find(experiment, name string) (figure, error) {
 	if i := r.index(experiment, name); i >= 0 {
 		return r[i], nil

@@ -19,8 +19,9 @@ import (
 
 const pprofPort = "6060"
 
-// profiled calls the function "measure". With -profile, it records profiles of the pods meanwhile: NAME/COMPONENT-heap.pprof at the end, and a
-// COMPONENT-cpu-N.pprof every 5 s, because the programs need to know the length of a profile in advance. "go tool pprof" adds up several files.
+// profiled calls the function "measure". With -profile, it records profiles of the pods meanwhile:
+// NAME/COMPONENT-heap.pprof at the end, and a COMPONENT-cpu-N.pprof every 5 s, because the programs
+// need to know the length of a profile in advance. "go tool pprof" adds up several files.
 func (t *trial) profiled(ctx context.Context, name string, pods []*corev1.Pod, measure func() error) error {
 	if t.profile == "" {
 		return measure()

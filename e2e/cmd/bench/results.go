@@ -15,7 +15,8 @@ import (
 
 const (
 	thisCommit = "this commit"
-	// partSeparator is in the name of a figure that is a part of a total, as in "writes: create events". A missing part is 0.
+	// partSeparator is in the name of a figure that is a part of a total, as in
+	// "writes: create events". A missing part is 0.
 	partSeparator = ": "
 )
 
@@ -67,7 +68,8 @@ func (r *results) set(experiment, name, unit, commit string, s spread) {
 	}
 }
 
-// replace returns the results with the figures of newer runs in place of all figures of the same experiments.
+// replace returns the results with the figures of newer runs in place of all figures of the same
+// experiments.
 func (r results) replace(newer results) results {
 	kept := slices.DeleteFunc(slices.Clone(r), func(old figure) bool {
 		return slices.ContainsFunc(newer, func(f figure) bool { return f.Experiment == old.Experiment })

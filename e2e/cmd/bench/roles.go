@@ -32,7 +32,8 @@ func (h roleHolders) rolesOf(node lab.Host) []string {
 	return slices.DeleteFunc(slices.Clone(allRoles), func(role string) bool { return h[role] != node })
 }
 
-// findRoles returns an error unless each role has a holder. A Lease counts only if it was renewed after the given time.
+// findRoles returns an error unless each role has a holder. A Lease counts only if it was renewed
+// after the given time.
 func findRoles(ctx context.Context, l *lab.Lab, since time.Time) (roleHolders, error) {
 	manager, managerErr := leaseHolder(ctx, l, metav1.NamespaceSystem, lab.ControllerManager, since)
 	controller, controllerErr := leaseHolder(ctx, l, herald.Namespace, "metallb-controller", since)
@@ -61,7 +62,8 @@ func leaseHolder(ctx context.Context, l *lab.Lab, namespace, name string, since 
 	return *lease.Spec.HolderIdentity, nil
 }
 
-// findManager reads the logs, because the identities of all controller managers have the name of this machine.
+// findManager reads the logs, because the identities of all controller managers have the name of
+// this machine.
 func findManager(l *lab.Lab, identity string) (lab.Host, error) {
 	for _, node := range l.NodeNames() {
 		log, err := os.ReadFile(l.LogFile(node, lab.ControllerManager))

@@ -47,7 +47,8 @@ func announce(ctx context.Context, t *trial) error {
 	})
 }
 
-// gratuitous pulls the cable of a node, and measures until the client has received a gratuitous ARP for each address of that node.
+// gratuitous pulls the cable of a node, and measures until the client has received a gratuitous ARP
+// for each address of that node.
 func gratuitous(ctx context.Context, t *trial) error {
 	if err := steps(func() error { return t.fullBulk(ctx) }, func() error { return t.restartHerald(ctx) }); err != nil {
 		return err

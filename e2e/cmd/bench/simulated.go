@@ -29,7 +29,8 @@ func simulatedNode(i int) (string, netip.Addr) {
 	return fmt.Sprintf("simulated-%03d", i), netip.AddrFrom4([4]byte{192, 168, 10, byte(100 + i)})
 }
 
-// startSimulation starts the simulated speakers in a second process, and waits until they have joined the ring.
+// startSimulation starts the simulated speakers in a second process, and waits until they have
+// joined the ring.
 func (t *trial) startSimulation(ctx context.Context) error {
 	secret, err := t.cluster.Client().CoreV1().Secrets(herald.Namespace).Get(ctx, "memberlist", metav1.GetOptions{})
 	if err != nil {

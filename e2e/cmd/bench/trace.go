@@ -24,7 +24,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// trace tells the story of one fault, from watches, logs and the failed connections. The zero value is empty.
+// trace tells the story of one fault, from watches, logs and the failed connections. The zero value
+// is empty.
 type trace struct {
 	mu      sync.Mutex
 	entries []traceEntry

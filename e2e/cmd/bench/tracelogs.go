@@ -12,7 +12,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// tracedLog is a log that a trace shows. "files" is a pattern, and "read" returns an empty text for a line that does not matter.
+// tracedLog is a log that a trace shows. "files" is a pattern, and "read" returns an empty text for
+// a line that does not matter.
 type tracedLog struct {
 	program, files string
 	read           func(line string) (time.Time, string)

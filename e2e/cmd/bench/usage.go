@@ -55,7 +55,8 @@ func (t *trial) processes(ctx context.Context, pods []*corev1.Pod) (all []proces
 	return all, nil
 }
 
-// readUsage returns the usage of each process. It reads the scheduler's nanoseconds: clock ticks miss most of the short work of an idle process.
+// readUsage returns the usage of each process. It reads the scheduler's nanoseconds: clock ticks
+// miss most of the short work of an idle process.
 func (t *trial) readUsage(ctx context.Context, processes []process) (all []usage, err error) {
 	for _, p := range processes {
 		script := "cat"
@@ -94,7 +95,8 @@ func (t *trial) cpuDuring(ctx context.Context, pods []*corev1.Pod, work func() e
 	return seconds, err
 }
 
-// parseUsage adds up the files schedstat and status of threads. Only the lines of schedstat begin with a number, which is the CPU time.
+// parseUsage adds up the files schedstat and status of threads. Only the lines of schedstat begin
+// with a number, which is the CPU time.
 func parseUsage(text string) (u usage) {
 	for line := range strings.Lines(text) {
 		first, _, _ := strings.Cut(line, " ")

@@ -1,5 +1,6 @@
-// Chaos injects random faults into a cluster while users change Services, and checks that Herald keeps working. It prints the
-// results as tables. If it finds a violation, it prints the seed that reproduces the run, and exits with status 1. See package chaos.
+// Chaos injects random faults into a cluster while users change Services, and checks that Herald
+// keeps working. It prints the results as tables. If it finds a violation, it prints the seed that
+// reproduces the run, and exits with status 1. See package chaos.
 package main
 
 import (

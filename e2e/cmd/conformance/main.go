@@ -1,5 +1,6 @@
-// Conformance runs Kubernetes' own end-to-end specs for LoadBalancer Services against Herald in a lab, over layer 2 and over BGP.
-// It prints a line for each spec, and exits with status 1 if a spec did not pass, or if none ran.
+// Conformance runs Kubernetes' own end-to-end specs for LoadBalancer Services against Herald in a
+// lab, over layer 2 and over BGP. It prints a line for each spec, and exits with status 1 if a spec
+// did not pass, or if none ran.
 package main
 
 import (
@@ -39,7 +40,8 @@ func run(ctx context.Context) (err error) {
 	}
 
 	defer func() { err = errors.Join(err, lab.Down(context.WithoutCancel(ctx), *name)) }()
-	// Each node adds five minutes to the rolling updates. One spec expects the health check of an IPv4 Service at all addresses of a node.
+	// Each node adds five minutes to the rolling updates. One spec expects the health check of an
+	// IPv4 Service at all addresses of a node.
 	s.lab, err = lab.Up(ctx, lab.Options{Name: *name, Nodes: 2, Families: lab.IPv4Only, Progress: os.Stdout})
 	if err != nil {
 		return err

@@ -16,7 +16,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// startResolver stands in for the DNS of a cluster. It listens on the router, which is the name server of all pods.
+// startResolver stands in for the DNS of a cluster. It listens on the router, which is the name
+// server of all pods.
 func startResolver(ctx context.Context, l *lab.Lab) (io.Closer, error) {
 	var socket *net.UDPConn
 	err := l.Inside(lab.Router, func() (err error) {
@@ -61,7 +62,8 @@ func answer(ctx context.Context, l *lab.Lab, query []byte) ([]byte, error) {
 	return message.Pack()
 }
 
-// clusterIP returns the address of the newest Service with a name. A query does not tell the namespace, because pods have no search domains.
+// clusterIP returns the address of the newest Service with a name. A query does not tell the
+// namespace, because pods have no search domains.
 func clusterIP(ctx context.Context, l *lab.Lab, name string) (netip.Addr, error) {
 	services, err := l.Client().CoreV1().Services("").List(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + name})
 	if err != nil {

@@ -17,10 +17,12 @@ var networkChanges = []struct {
 	host   lab.Host
 	script string
 }{
-	// The specs take each source address in the /16 of the nodes for the result of source NAT. So the client gets another address.
+	// The specs take each source address in the /16 of the nodes for the result of source NAT. So
+	// the client gets another address.
 	{lab.Far, "ip address add 203.0.113.2/32 dev eth0 && ip route replace default via 192.168.20.1 src 203.0.113.2"},
 	{lab.Router, "ip route add 203.0.113.2/32 via 192.168.20.2"},
-	// This router hashes only addresses, so that all connections of a client go to one node. The other one also hashes ports.
+	// This router hashes only addresses, so that all connections of a client go to one node. The
+	// other one also hashes ports.
 	{lab.Router2, "echo 0 >/proc/sys/net/ipv4/fib_multipath_hash_policy"},
 }
 

@@ -9,7 +9,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// The ways on which clients reach a Service. The name is a label on the namespace of a spec, and selects the pool: see configuration.yaml.
+// The ways on which clients reach a Service. The name is a label on the namespace of a spec, and
+// selects the pool: see configuration.yaml.
 const (
 	layer2 = "layer2"
 	bgp    = "bgp"
@@ -46,7 +47,8 @@ func (s spec) String() string { return s.way + ": " + s.title }
 
 func (s spec) mentions(text string) bool { return strings.Contains(s.title, text) }
 
-// client returns the host on which the spec runs. Each node has its own memory of session affinity, so a client must stay on one node.
+// client returns the host on which the spec runs. Each node has its own memory of session affinity,
+// so a client must stay on one node.
 func (s spec) client() lab.Host {
 	if s.way == bgp && s.mentions("session affinity") {
 		return lab.Far2

@@ -69,7 +69,8 @@ func (s *suite) run(ctx context.Context, one spec) error {
 	return err
 }
 
-// ginkgo runs the program, and returns the titles of the specs that passed. name is for its log and its report.
+// ginkgo runs the program, and returns the titles of the specs that passed. name is for its log and
+// its report.
 func (s *suite) ginkgo(ctx context.Context, host lab.Host, name string, flags ...string) ([]string, error) {
 	log, err := os.Create(filepath.Join(s.logs, name+".log"))
 	if err != nil {

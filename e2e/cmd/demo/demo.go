@@ -91,7 +91,8 @@ func (d *demo) createService(ctx context.Context) error {
 	return nil
 }
 
-// createServiceAndWait does not use kubectl, because kubectl takes longer to start than Herald takes to assign addresses.
+// createServiceAndWait does not use kubectl, because kubectl takes longer to start than Herald
+// takes to assign addresses.
 func (d *demo) createServiceAndWait(ctx context.Context, manifest string) (time.Duration, []netip.Addr, error) {
 	service := new(corev1.Service)
 	if err := yaml.UnmarshalStrict([]byte(manifest), service); err != nil {
@@ -140,7 +141,8 @@ func (d *demo) curlUntilTwoNodes(ctx context.Context, from lab.Host, addresses [
 	return nil
 }
 
-// curlOnce sends one request. It prints only the first answer from each node, and returns an error until two nodes have answered.
+// curlOnce sends one request. It prints only the first answer from each node, and returns an error
+// until two nodes have answered.
 func (d *demo) curlOnce(ctx context.Context, from lab.Host, url string, nodes map[string]bool) error {
 	answer, err := d.lab.Exec(ctx, from, "curl", "--silent", "--show-error", "--max-time", "1", url)
 	if err != nil {
@@ -240,7 +242,8 @@ func (d *demo) cutPower(ctx context.Context, node, client lab.Host, addresses []
 	return nil
 }
 
-// showTimeLine prints Herald's events about a failure. Each has the time since the last answer of the node.
+// showTimeLine prints Herald's events about a failure. Each has the time since the last answer of
+// the node.
 func (d *demo) showTimeLine(ctx context.Context, since time.Time) error {
 	d.command("kubectl get events")
 	events, err := d.lab.Client().CoreV1().Events("default").List(ctx, metav1.ListOptions{FieldSelector: "involvedObject.kind!=Pod"})

@@ -139,7 +139,8 @@ func up(ctx context.Context, i invocation) error {
 	return nil
 }
 
-// heraldPrograms returns Herald's programs for light nodes. "make build" writes them to build/bin, next to this program.
+// heraldPrograms returns Herald's programs for light nodes. "make build" writes them to build/bin,
+// next to this program.
 func heraldPrograms() map[string]string {
 	self, err := os.Executable()
 	if err != nil {
@@ -317,8 +318,9 @@ func execute(ctx context.Context, i invocation) error {
 	return attach(command)
 }
 
-// attach runs a command with the stdin, stdout and stderr of this program. On Ctrl-C the terminal signals the command directly. This program
-// must not kill the command on Ctrl-C, because the command may be a shell, which ignores the signal.
+// attach runs a command with the stdin, stdout and stderr of this program. On Ctrl-C the terminal
+// signals the command directly. This program must not kill the command on Ctrl-C, because the
+// command may be a shell, which ignores the signal.
 func attach(command *exec.Cmd) error {
 	command.Cancel = func() error { return command.Process.Signal(syscall.SIGTERM) }
 	command.Stdin = os.Stdin

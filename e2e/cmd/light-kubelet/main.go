@@ -1,4 +1,5 @@
-// Light-kubelet runs the pods of a light node. The lab starts it inside the namespaces of each light node.
+// Light-kubelet runs the pods of a light node. The lab starts it inside the namespaces of each
+// light node.
 package main
 
 import (

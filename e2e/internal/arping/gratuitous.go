@@ -9,7 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// AwaitGratuitous calls the function "cause", and waits for a gratuitous ARP request for each of the addresses. It returns when the last one arrived.
+// AwaitGratuitous calls the function "cause", and waits for a gratuitous ARP request for each of
+// the addresses. It returns when the last one arrived.
 func AwaitGratuitous(ctx context.Context, link string, addresses []netip.Addr, cause func() error) (time.Time, error) {
 	s, err := open(link, opRequest, 100*time.Millisecond)
 	if err != nil {

@@ -10,22 +10,24 @@ import (
 // Requests describes ARP requests for several targets in turn.
 type Requests struct {
 	Link string
-	// Senders are the sender addresses, used in turn. A reply is matched to its request by the sender address.
+	// Senders are the sender addresses, used in turn. A reply is matched to its request by the
+	// sender address.
 	Senders  []netip.Addr
 	Targets  []netip.Addr
 	Interval time.Duration
 	Duration time.Duration
 }
 
-// Latencies is the result for one target: the latency of each reply, and the number of requests without a reply.
+// Latencies is the result for one target: the latency of each reply, and the number of requests
+// without a reply.
 type Latencies struct {
 	Target netip.Addr
 	Took   []time.Duration
 	Lost   int
 }
 
-// MeasureLatencies sends the requests, and returns the latencies of each target. A request counts as lost if it still has no
-// reply when the same sender sends the next request for the same target.
+// MeasureLatencies sends the requests, and returns the latencies of each target. A request counts
+// as lost if it still has no reply when the same sender sends the next request for the same target.
 func MeasureLatencies(r Requests) ([]Latencies, error) {
 	s, err := open(r.Link, opReply, replyTimeout)
 	if err != nil {
@@ -53,8 +55,8 @@ func MeasureLatencies(r Requests) ([]Latencies, error) {
 // replyTimeout is how long to wait for the last replies.
 const replyTimeout = 200 * time.Millisecond
 
-// measurement matches replies to requests. pending holds the send time of each request, by target and sender. The value 0 means that
-// no request is pending.
+// measurement matches replies to requests. pending holds the send time of each request, by target
+// and sender. The value 0 means that no request is pending.
 type measurement struct {
 	Requests
 	start   time.Time

@@ -74,7 +74,8 @@ func (s *ndpSocket) read() (packet, bool, error) {
 	return p, ok, nil
 }
 
-// solicitedNode returns the solicited-node multicast address for a unicast address (RFC 4291 section 2.7.1).
+// solicitedNode returns the solicited-node multicast address for a unicast address (RFC 4291
+// section 2.7.1).
 func solicitedNode(a netip.Addr) [16]byte {
 	group := netip.MustParseAddr("ff02::1:ff00:0").As16()
 	own := a.As16()
@@ -87,8 +88,8 @@ func solicitation(target netip.Addr, mac net.HardwareAddr) []byte {
 	return append(append(message, sourceLinkAddress, 1), mac...)
 }
 
-// parseAdvertisement returns false if the message is not an answer to a solicitation. The answer to a multicast solicitation has the MAC
-// address as its first option.
+// parseAdvertisement returns false if the message is not an answer to a solicitation. The answer to
+// a multicast solicitation has the MAC address as its first option.
 func parseAdvertisement(message []byte) (p packet, ok bool) {
 	if len(message) < 32 || message[0] != neighborAdvertisement || message[4]&solicited == 0 || binary.BigEndian.Uint16(message[24:]) != targetLinkAddress<<8|1 {
 		return p, false

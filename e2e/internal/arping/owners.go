@@ -62,8 +62,9 @@ func openFor(w OwnerWatch) (asker, error) {
 	return open(w.Link, opReply, w.Interval)
 }
 
-// maxGap is how many requests in a row may lack a reply from a second host without ending an overlap. An overlap is a series of requests
-// to which several hosts replied. Such gaps are allowed because a host may reply too late.
+// maxGap is how many requests in a row may lack a reply from a second host without ending an
+// overlap. An overlap is a series of requests to which several hosts replied. Such gaps are allowed
+// because a host may reply too late.
 const maxGap = 2
 
 // Overlap returns the duration of the longest series of requests to which several hosts replied.
@@ -72,8 +73,9 @@ func Overlap(replies []Reply) time.Duration {
 	return last.Sent.Sub(first.Sent)
 }
 
-// OverlapRequests returns the length of the longest series of requests to which several hosts replied. Unlike the duration, this count does not
-// grow when the machine is too busy to send requests.
+// OverlapRequests returns the length of the longest series of requests to which several hosts
+// replied. Unlike the duration, this count does not grow when the machine is too busy to send
+// requests.
 func OverlapRequests(replies []Reply) int {
 	first, last := longestOverlap(replies)
 	if last == (Reply{}) {
@@ -82,8 +84,8 @@ func OverlapRequests(replies []Reply) int {
 	return last.Request - first.Request + 1
 }
 
-// longestOverlap finds the longest series of requests to which several hosts replied. It returns the second reply to the first request of
-// the series, and the second reply to the last request.
+// longestOverlap finds the longest series of requests to which several hosts replied. It returns
+// the second reply to the first request of the series, and the second reply to the last request.
 func longestOverlap(replies []Reply) (first, last Reply) {
 	var from, to Reply
 	for i, r := range replies {

@@ -26,8 +26,9 @@ type job struct {
 // jobVariable is the environment variable that tells the program to read a job from its standard input.
 const jobVariable = "HERALD_ARPING"
 
-// RunJob must be the first call in programs that use the functions below. These functions start the program again on
-// a host, with a job. In this second process, RunJob runs the job and exits. In the original process, RunJob returns.
+// RunJob must be the first call in programs that use the functions below. These functions start the
+// program again on a host, with a job. In this second process, RunJob runs the job and exits. In
+// the original process, RunJob returns.
 func RunJob() {
 	if os.Getenv(jobVariable) == "" {
 		return
@@ -66,7 +67,8 @@ func MeasureLatenciesFrom(ctx context.Context, host Host, r Requests) (latencies
 	return latencies, err
 }
 
-// WatchOwnersFrom runs WatchOwners on a host. It calls started() as soon as the program is running on the host.
+// WatchOwnersFrom runs WatchOwners on a host. It calls started() as soon as the program is running
+// on the host.
 func WatchOwnersFrom(ctx context.Context, host Host, w OwnerWatch, started func()) (replies []Reply, err error) {
 	started = sync.OnceFunc(started)
 	defer started() // in case the program fails to start
@@ -87,8 +89,8 @@ func (m *messages) Write(text []byte) (int, error) {
 	return m.text.Write(text)
 }
 
-// runOn starts this program on a host with a job, and calls written() when the program prints its first message. When the
-// context ends, the program stops and still returns its result.
+// runOn starts this program on a host with a job, and calls written() when the program prints its
+// first message. When the context ends, the program stops and still returns its result.
 func runOn(ctx context.Context, host Host, j job, result any, written func()) error {
 	text, err := json.Marshal(j)
 	if err != nil {

@@ -23,7 +23,8 @@ type Answer struct {
 	MAC     string
 }
 
-// NewScanner opens a Scanner whose requests have these source addresses. The link must have the IPv6 address.
+// NewScanner opens a Scanner whose requests have these source addresses. The link must have the
+// IPv6 address.
 func NewScanner(link string, sender4, sender6 netip.Addr) (*Scanner, error) {
 	const readTimeout = time.Millisecond // Receive reads only sockets that have a packet
 	arp, err := open(link, opReply, readTimeout)
@@ -57,8 +58,8 @@ func (s *Scanner) Ask(target netip.Addr) error {
 	return s.ndp.send(netip.Addr{}, target)
 }
 
-// Receive waits for the next packet of either family, and returns the answers that it has read. There are none after the timeout, and after
-// gratuitous ARP or an unsolicited advertisement.
+// Receive waits for the next packet of either family, and returns the answers that it has read.
+// There are none after the timeout, and after gratuitous ARP or an unsolicited advertisement.
 func (s *Scanner) Receive(timeout time.Duration) ([]Answer, error) {
 	sockets := []asker{s.arp, s.ndp}
 	polled := []unix.PollFd{{Fd: int32(s.arp.fd), Events: unix.POLLIN}, {Fd: int32(s.ndp.fd), Events: unix.POLLIN}}

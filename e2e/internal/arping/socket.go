@@ -1,6 +1,6 @@
-// Package arping sends ARP requests at a steady pace. It measures how long replies take, shows which hosts
-// answer for an IPv4 or IPv6 address, and floods a network with requests. Its sockets belong to the network
-// namespace of the process.
+// Package arping sends ARP requests at a steady pace. It measures how long replies take, shows
+// which hosts answer for an IPv4 or IPv6 address, and floods a network with requests. Its sockets
+// belong to the network namespace of the process.
 package arping
 
 import (
@@ -28,8 +28,8 @@ type socket struct {
 	receive uint32 // the ARP operation that the socket receives
 }
 
-// open opens a socket for sending. If the parameter "receive" is not 0, the socket also receives ARP packets with that operation. A read
-// waits no longer than the timeout.
+// open opens a socket for sending. If the parameter "receive" is not 0, the socket also receives
+// ARP packets with that operation. A read waits no longer than the timeout.
 func open(link string, receive uint32, timeout time.Duration) (*socket, error) {
 	ifi, err := net.InterfaceByName(link)
 	if err != nil {
@@ -101,7 +101,8 @@ func request(mac [6]byte, sender, target netip.Addr) []byte {
 	return frame(opRequest, broadcast, packet{mac: mac, address: sender, receiver: target})
 }
 
-// frame returns an Ethernet frame with a packet. In a reply, the target hardware address is the destination MAC address.
+// frame returns an Ethernet frame with a packet. In a reply, the target hardware address is the
+// destination MAC address.
 func frame(operation byte, to [6]byte, p packet) []byte {
 	frame := make([]byte, frameLength)
 	copy(frame, to[:])
@@ -117,7 +118,8 @@ func frame(operation byte, to [6]byte, p packet) []byte {
 	return frame
 }
 
-// packet is an ARP packet. The fields "mac" and "address" identify the sender, and the field "receiver" is the target IP address.
+// packet is an ARP packet. The fields "mac" and "address" identify the sender, and the field
+// "receiver" is the target IP address.
 type packet struct {
 	mac      [6]byte
 	address  netip.Addr

@@ -15,11 +15,11 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// This file injects faults into the API server and the connections to it. This program's own connections start on the API server's host, so
-// that network faults do not affect them.
+// This file injects faults into the API server and the connections to it. This program's own
+// connections start on the API server's host, so that network faults do not affect them.
 
-// cutAPIConnections resets all connections between nodes and API server. It has no effect on kernels in which "ss --kill"
-// does nothing.
+// cutAPIConnections resets all connections between nodes and API server. It has no effect on
+// kernels in which "ss --kill" does nothing.
 func cutAPIConnections(ctx context.Context, c *cluster, _ fault) error {
 	filter := "--no-header --numeric --tcp state established sport = :6443 and not dst [::1] and not dst " + lab.AddressesOf(lab.Control).V4.String()
 	killed, err := c.lab.Exec(ctx, lab.Control, "sh", "-c", "ss --kill "+filter)
@@ -38,7 +38,8 @@ func cutAPIConnections(ctx context.Context, c *cluster, _ fault) error {
 	return nil
 }
 
-// parseConnections returns both endpoints of each connection in the output of ss. A client that reconnects uses a new port, so it gets a new entry.
+// parseConnections returns both endpoints of each connection in the output of ss. A client that
+// reconnects uses a new port, so it gets a new entry.
 func parseConnections(output string) (all []string) {
 	for line := range strings.Lines(output) {
 		if words := strings.Fields(line); len(words) >= 4 {
@@ -53,7 +54,8 @@ func removed(before, remaining []string) []string {
 	return slices.DeleteFunc(before, func(c string) bool { return slices.Contains(remaining, c) })
 }
 
-// slowDownAPI limits the bandwidth of the control plane and drops 10 % of the packets in each direction.
+// slowDownAPI limits the bandwidth of the control plane and drops 10 % of the packets in each
+// direction.
 func slowDownAPI(ctx context.Context, c *cluster, f fault) error {
 	limit := "tc qdisc add dev eth0 root tbf rate 1mbit burst 16kb latency 400ms"
 	if err := c.shell(ctx, lab.Control, limit+"\n"+filterAPIPackets("numgen random mod 10 == 0 drop")); err != nil {
@@ -72,7 +74,8 @@ func blockAPI(ctx context.Context, c *cluster, f fault) error {
 	return c.shell(ctx, lab.Control, "nft delete table inet api")
 }
 
-// filterAPIPackets returns a shell command that applies an nftables statement to the packets between nodes and API server.
+// filterAPIPackets returns a shell command that applies an nftables statement to the packets
+// between nodes and API server.
 func filterAPIPackets(statement string) string {
 	return "nft -f - <<'END'\n" +
 		"add table inet api\n" +
@@ -94,7 +97,8 @@ func stopAPI(ctx context.Context, c *cluster, f fault) error {
 	return c.withoutAPI(ctx, f, func() error { return nil })
 }
 
-// stopAPIAndDisconnectNode disconnects a node during an API server outage. It reconnects the node when other nodes have taken over its addresses.
+// stopAPIAndDisconnectNode disconnects a node during an API server outage. It reconnects the node
+// when other nodes have taken over its addresses.
 func stopAPIAndDisconnectNode(ctx context.Context, c *cluster, f fault) error {
 	return c.withoutAPI(ctx, f, func() error {
 		sleep(ctx, f.duration/4)
@@ -105,8 +109,8 @@ func stopAPIAndDisconnectNode(ctx context.Context, c *cluster, f fault) error {
 	})
 }
 
-// stopAPIAndKillSpeaker kills a speaker during an API server outage. The new process cannot read its configuration, so other speakers
-// must take over.
+// stopAPIAndKillSpeaker kills a speaker during an API server outage. The new process cannot read
+// its configuration, so other speakers must take over.
 func stopAPIAndKillSpeaker(ctx context.Context, c *cluster, f fault) error {
 	pod, err := c.speaker(ctx, f.node)
 	if err != nil {
@@ -118,8 +122,8 @@ func stopAPIAndKillSpeaker(ctx context.Context, c *cluster, f fault) error {
 	})
 }
 
-// withoutAPI kills the API server and calls the given function. It starts the API server again when the duration of the fault has passed and each
-// address has exactly one responder.
+// withoutAPI kills the API server and calls the given function. It starts the API server again when
+// the duration of the fault has passed and each address has exactly one responder.
 func (c *cluster) withoutAPI(ctx context.Context, f fault, during func() error) error {
 	end := time.Now().Add(f.duration)
 	if err := c.lab.KillComponent(lab.APIServer); err != nil {
@@ -130,8 +134,8 @@ func (c *cluster) withoutAPI(ctx context.Context, f fault, during func() error) 
 	return errors.Join(err, c.awaitSingleResponders(ctx), c.startAPI(ctx))
 }
 
-// awaitSingleResponders waits until each address of a static Service has had exactly one responder for a while. On the first LAN, the
-// responder must not be one of the nodes in cutOff.
+// awaitSingleResponders waits until each address of a static Service has had exactly one responder
+// for a while. On the first LAN, the responder must not be one of the nodes in cutOff.
 func (c *cluster) awaitSingleResponders(ctx context.Context, cutOff ...lab.Host) error {
 	ctx, cancel := context.WithTimeout(ctx, stableTimeout/2)
 	defer cancel()
@@ -149,8 +153,9 @@ func (c *cluster) awaitSingleResponders(ctx context.Context, cutOff ...lab.Host)
 	})
 }
 
-// startAPI starts etcd and the API server, and waits until a Service can be created. The API server accepts Services only some time after
-// /readyz succeeds. startAPI retries the start, because the port may still be in use.
+// startAPI starts etcd and the API server, and waits until a Service can be created. The API server
+// accepts Services only some time after /readyz succeeds. startAPI retries the start, because the
+// port may still be in use.
 func (c *cluster) startAPI(ctx context.Context) error {
 	return herald.Await(ctx, "the API server to accept Services", func(ctx context.Context) error {
 		if err := errors.Join(c.lab.StartComponent(ctx, lab.Etcd), c.lab.StartComponent(ctx, lab.APIServer)); err != nil {

@@ -21,8 +21,9 @@ import (
 )
 
 const (
-	// stableTimeout is much longer than the cluster needs to recover. The slowest part is Kubernetes itself: after an outage of
-	// the API server, the Kubernetes controllers and the kubelets may retry only once a minute, and they wait for each other.
+	// stableTimeout is much longer than the cluster needs to recover. The slowest part is
+	// Kubernetes itself: after an outage of the API server, the Kubernetes controllers and the
+	// kubelets may retry only once a minute, and they wait for each other.
 	stableTimeout = 10 * time.Minute
 	// stableTime is how long the expected host must have answered for each address.
 	stableTime = time.Second
@@ -40,7 +41,8 @@ func (c *cluster) requireStable(ctx context.Context) error {
 	return nil
 }
 
-// awaitStable repeats all checks until they find no violation, and returns the last violations on timeout.
+// awaitStable repeats all checks until they find no violation, and returns the last violations on
+// timeout.
 func (c *cluster) awaitStable(ctx context.Context) (violations []string, err error) {
 	logged := ""
 	for end := time.Now().Add(stableTimeout); ; sleep(ctx, 100*time.Millisecond) {
@@ -129,7 +131,8 @@ func (c *cluster) takeSnapshot(ctx context.Context) (s snapshot, err error) {
 	return s, nil
 }
 
-// checkResponders checks that exactly the expected hosts answer for all addresses on the LAN, and have done so for a while.
+// checkResponders checks that exactly the expected hosts answer for all addresses on the LAN, and
+// have done so for a while.
 func (c *cluster) checkResponders(s snapshot) (violations []string, err error) {
 	expected := s.expectedResponders()
 	for address := range expected {
@@ -157,7 +160,8 @@ func (c *cluster) checkResponders(s snapshot) (violations []string, err error) {
 	return violations, err
 }
 
-// isExpected reports whether exactly one host answers and is among the wanted hosts. If no host is wanted, no host may answer.
+// isExpected reports whether exactly one host answers and is among the wanted hosts. If no host is
+// wanted, no host may answer.
 func isExpected(responders, want []lab.Host) bool {
 	if len(want) == 0 {
 		return len(responders) == 0
@@ -223,7 +227,8 @@ func (c *cluster) checkL2Statuses(ctx context.Context, s snapshot) (violations [
 	return violations, err
 }
 
-// checkConfigurationStates checks that there is a valid ConfigurationState for each speaker and for the controller.
+// checkConfigurationStates checks that there is a valid ConfigurationState for each speaker and for
+// the controller.
 func (c *cluster) checkConfigurationStates(ctx context.Context) (violations []string, err error) {
 	list, err := c.objects("configurationstates").List(ctx, metav1.ListOptions{})
 	if err != nil {
@@ -245,10 +250,12 @@ func (c *cluster) objects(resource string) dynamic.ResourceInterface {
 	return c.dynamic.Resource(schema.GroupVersionResource{Group: "metallb.io", Version: "v1beta1", Resource: resource}).Namespace(herald.Namespace)
 }
 
-// eventDelay is much longer than an event needs to arrive. After an outage of the API server, client-go retries only after ten seconds.
+// eventDelay is much longer than an event needs to arrive. After an outage of the API server,
+// client-go retries only after ten seconds.
 const eventDelay = 2 * time.Minute
 
-// unexplainedLosses reports the address losses that no event explains. Losses in the pool "changing" need no explanation.
+// unexplainedLosses reports the address losses that no event explains. Losses in the pool
+// "changing" need no explanation.
 func (c *cluster) unexplainedLosses(ctx context.Context, losses []addressLoss) (violations []string, err error) {
 	end := time.Now().Add(eventDelay)
 	for _, l := range losses {

@@ -21,9 +21,11 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// Faults in which the wall clock of one pod jumps, and jumps back at the repair. Each fault thus has a jump in both directions.
+// Faults in which the wall clock of one pod jumps, and jumps back at the repair. Each fault thus
+// has a jump in both directions.
 
-// clockJumps are longer than a BGP hold time and a Lease. After the longest backward jump, the webhook's certificate seems not yet valid.
+// clockJumps are longer than a BGP hold time and a Lease. After the longest backward jump, the
+// webhook's certificate seems not yet valid.
 var clockJumps = []time.Duration{20 * time.Second, 10 * time.Minute, 3 * time.Hour}
 
 func jumpSpeakerClock(ctx context.Context, c *cluster, f fault) error {
@@ -44,11 +46,13 @@ func jumpControllerClock(leading bool) func(context.Context, *cluster, fault) er
 	}
 }
 
-// jumpClock shifts the clock of a pod and corrects it again. Neither jump may move an address, end a session or change the leader.
+// jumpClock shifts the clock of a pod and corrects it again. Neither jump may move an address, end
+// a session or change the leader.
 func (c *cluster) jumpClock(ctx context.Context, pod *corev1.Pod, f fault) error {
 	random := f.rand()
 	offset := choose(random, clockJumps...) * choose[time.Duration](random, 1, -1)
-	// After a stall, an address may move or a session may end. A violated guarantee fails the test immediately.
+	// After a stall, an address may move or a session may end. A violated guarantee fails the test
+	// immediately.
 	var violation error
 	err := herald.Repeat(c.log.infof, herald.FailoverStall, func() error {
 		start := time.Now()
@@ -69,7 +73,8 @@ func (c *cluster) jumpClock(ctx context.Context, pod *corev1.Pod, f fault) error
 	return errors.Join(violation, err)
 }
 
-// runWithClock sets the offset of a pod's clock, lets the simulated users work for some time, and then runs all checks.
+// runWithClock sets the offset of a pod's clock, lets the simulated users work for some time, and
+// then runs all checks.
 func (c *cluster) runWithClock(ctx context.Context, pod *corev1.Pod, offset, duration time.Duration) error {
 	c.log.debugf("setting the clock offset of %s to %v", pod.Name, offset)
 	if err := c.shiftClock(ctx, pod, offset); errors.Is(err, errors.ErrUnsupported) {
@@ -125,7 +130,8 @@ func (c *cluster) requireClockOffset(ctx context.Context, pod *corev1.Pod, offse
 	return err
 }
 
-// describeContinuity returns a text that changes when the leader changes, a container restarts, or a BGP session ends.
+// describeContinuity returns a text that changes when the leader changes, a container restarts, or
+// a BGP session ends.
 func (c *cluster) describeContinuity(ctx context.Context) (string, error) {
 	leader, err := herald.LeadingController(ctx, c.lab)
 	if err != nil {
@@ -147,7 +153,8 @@ func (c *cluster) describeContinuity(ctx context.Context) (string, error) {
 // maxUnanswered is the longest outage of an address that a busy machine can explain.
 const maxUnanswered = 3 * time.Second
 
-// requireSameResponders checks that no address of a static Service has changed its responder or had an outage since the given time.
+// requireSameResponders checks that no address of a static Service has changed its responder or had
+// an outage since the given time.
 func (c *cluster) requireSameResponders(since time.Time) (err error) {
 	static := c.services.staticOnLAN()
 	failed := c.responders.read(func(t *timeline) {

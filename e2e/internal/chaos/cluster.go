@@ -22,7 +22,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab/router"
 )
 
-// cluster is the lab under test: light nodes with Herald, FRR on the host "router", and the monitors that the checks use.
+// cluster is the lab under test: light nodes with Herald, FRR on the host "router", and the
+// monitors that the checks use.
 type cluster struct {
 	lab     *lab.Lab
 	client  kubernetes.Interface
@@ -34,7 +35,8 @@ type cluster struct {
 	services   *serviceHistory
 	endpoints  *endpointHistory
 
-	// Each simulated user holds a read lock on userAccess during a request. Locking it for writing pauses the users.
+	// Each simulated user holds a read lock on userAccess during a request. Locking it for writing
+	// pauses the users.
 	userAccess sync.RWMutex
 
 	// protectedController is the pod that no fault restarts; nil before the leak check.
@@ -114,8 +116,9 @@ func (c *cluster) routerConfig() router.Config {
 	})}
 }
 
-// staticServices are never changed, except that the Service "renumbered" requests other addresses. Static Services must keep their addresses.
-// The outages of these addresses show the effect of each fault.
+// staticServices are never changed, except that the Service "renumbered" requests other addresses.
+// Static Services must keep their addresses. The outages of these addresses show the effect of each
+// fault.
 var staticServices = []struct {
 	name      string
 	count     int

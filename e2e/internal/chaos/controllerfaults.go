@@ -9,7 +9,8 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/herald"
 )
 
-// Faults of the controllers. If a fault would restart the protected controller, it restarts the other controller instead.
+// Faults of the controllers. If a fault would restart the protected controller, it restarts the
+// other controller instead.
 
 func killLeader(ctx context.Context, c *cluster, _ fault) error {
 	return c.restartController(ctx, true, func(p *corev1.Pod) error { return herald.Kill(ctx, c.lab, p) })
@@ -23,7 +24,8 @@ func shutDownController(ctx context.Context, c *cluster, f fault) error {
 	return c.restartController(ctx, f.random%2 == 0, func(p *corev1.Pod) error { return c.deletePod(ctx, p) })
 }
 
-// freezeLeader suspends the leader for a random time, which may be longer than its lease. Another controller may take over meanwhile.
+// freezeLeader suspends the leader for a random time, which may be longer than its lease. Another
+// controller may take over meanwhile.
 func freezeLeader(ctx context.Context, c *cluster, f fault) error {
 	pod, err := c.controller(ctx, true)
 	if err != nil {

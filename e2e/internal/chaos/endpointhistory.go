@@ -11,7 +11,8 @@ import (
 	"k8s.io/client-go/kubernetes"
 )
 
-// endpointHistory records when a Service had no serving endpoint. No node needs to answer for its addresses at these times.
+// endpointHistory records when a Service had no serving endpoint. No node needs to answer for its
+// addresses at these times.
 type endpointHistory struct {
 	log *runLog
 
@@ -71,7 +72,8 @@ func (h *endpointHistory) update(s discoveryv1.EndpointSlice, exists bool, now t
 	h.checkService(s.Labels[discoveryv1.LabelServiceName], now)
 }
 
-// checkService starts an interval when the Service loses its last endpoint, and ends the interval when an endpoint returns.
+// checkService starts an interval when the Service loses its last endpoint, and ends the interval
+// when an endpoint returns.
 func (h *endpointHistory) checkService(service string, now time.Time) {
 	var all []discoveryv1.EndpointSlice
 	for _, s := range h.slices {
@@ -106,7 +108,8 @@ func (h *endpointHistory) discard(before time.Time) {
 	}
 }
 
-// subtract returns the parts of an interval that no other interval covers. The other intervals must be in order.
+// subtract returns the parts of an interval that no other interval covers. The other intervals must
+// be in order.
 func (i interval) subtract(others []interval) (remaining []interval) {
 	for _, o := range others {
 		if !o.end.IsZero() && !o.end.After(i.start) {

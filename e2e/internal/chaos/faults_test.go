@@ -32,7 +32,8 @@ func TestGossipGroups(t *testing.T) {
 	}
 }
 
-// pkill compares the pattern bfdProcess with /proc/PID/cmdline. The pattern must not match a shell that runs pkill.
+// pkill compares the pattern bfdProcess with /proc/PID/cmdline. The pattern must not match a shell
+// that runs pkill.
 func TestBFDProcessPattern(t *testing.T) {
 	for line, want := range map[string]bool{
 		"/proc/self/exe bfd": true, "/speaker --log-level=debug": false, "sh -c pkill -f '/proc/self/exe bfd'": false,

@@ -23,7 +23,8 @@ var (
 	gossipTCP = []string{"tcp dport", "tcp sport"}
 )
 
-// partitionGossip blocks some gossip packets between groups of speakers. All speakers continue to announce.
+// partitionGossip blocks some gossip packets between groups of speakers. All speakers continue to
+// announce.
 func partitionGossip(packets ...string) func(context.Context, *cluster, fault) error {
 	return func(ctx context.Context, c *cluster, f fault) error {
 		group := f.gossipGroups(c.lab.NodeNames())
@@ -43,7 +44,8 @@ func partitionGossip(packets ...string) func(context.Context, *cluster, fault) e
 	}
 }
 
-// gossipGroups splits the nodes into two random groups. In a third of the cases, each node gets its own group instead.
+// gossipGroups splits the nodes into two random groups. In a third of the cases, each node gets its
+// own group instead.
 func (f fault) gossipGroups(nodes []lab.Host) map[lab.Host]int {
 	random := f.rand()
 	order := random.Perm(len(nodes))
@@ -76,7 +78,8 @@ func (c *cluster) blockGossip(ctx context.Context, node lab.Host, packets []stri
 	return c.shell(ctx, node, "nft -f - <<'END'\n"+rules+"END")
 }
 
-// gossipSecret is the name of the Secret with the key, and also the name of the Secret's volume in the speaker pods.
+// gossipSecret is the name of the Secret with the key, and also the name of the Secret's volume in
+// the speaker pods.
 const gossipSecret = "memberlist"
 
 // changeGossipKey replaces the key in the Secret and on all nodes.
@@ -97,7 +100,8 @@ func changeGossipKey(ctx context.Context, c *cluster, f fault) error {
 	return errors.Join(err, c.distributeGossipKey(ctx, f))
 }
 
-// deleteGossipSecret deletes the Secret and kills the leading controller. The next leader does not know the key, and creates a new key.
+// deleteGossipSecret deletes the Secret and kills the leading controller. The next leader does not
+// know the key, and creates a new key.
 func deleteGossipSecret(ctx context.Context, c *cluster, f fault) error {
 	if err := c.kubectl(ctx, "delete", "secret", "--namespace", herald.Namespace, gossipSecret, "--ignore-not-found"); err != nil {
 		return err
@@ -120,7 +124,8 @@ func (c *cluster) readGossipKey(ctx context.Context) (key string, err error) {
 	return key, err
 }
 
-// distributeGossipKey writes the key to each node at a different time, as kubelets do. Light nodes do not update volumes themselves.
+// distributeGossipKey writes the key to each node at a different time, as kubelets do. Light nodes
+// do not update volumes themselves.
 func (c *cluster) distributeGossipKey(ctx context.Context, f fault) error {
 	key, err := c.readGossipKey(ctx)
 	if err != nil {
@@ -136,7 +141,8 @@ func (c *cluster) distributeGossipKey(ctx context.Context, f fault) error {
 	return nil
 }
 
-// writeGossipKey returns a shell script that replaces the key in the volumes of all pods on a light node.
+// writeGossipKey returns a shell script that replaces the key in the volumes of all pods on a light
+// node.
 func writeGossipKey(key string) string {
 	return fmt.Sprintf("for d in /run/light-kubelet/*/volumes/%s; do if [ -d $d ]; then printf %%s '%s' >$d/new && mv $d/new $d/secretkey; fi; done", gossipSecret, key)
 }

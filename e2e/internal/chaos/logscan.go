@@ -15,7 +15,8 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/herald"
 )
 
-// checkLogs searches the logs of all of Herald's pods for secrets and crashes. Light nodes also keep the logs of deleted pods.
+// checkLogs searches the logs of all of Herald's pods for secrets and crashes. Light nodes also
+// keep the logs of deleted pods.
 func (c *cluster) checkLogs(ctx context.Context) (violations []string, err error) {
 	webhook, err := c.client.CoreV1().Secrets(herald.Namespace).Get(ctx, "metallb-webhook-cert", metav1.GetOptions{})
 	if err != nil {
@@ -56,7 +57,8 @@ func privateKeys(data map[string][]byte) (texts []string, err error) {
 		if key == nil || !strings.HasSuffix(key.Type, pemKeyType) {
 			continue
 		}
-		// Use only the encoded forms: the plain form contains line feeds, and grep would treat each line as a separate pattern.
+		// Use only the encoded forms: the plain form contains line feeds, and grep would treat
+		// each line as a separate pattern.
 		texts = slices.Concat(texts, encodings(string(text))[1:], encodings(string(key.Bytes))[1:])
 	}
 	if texts == nil {

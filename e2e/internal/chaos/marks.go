@@ -25,13 +25,15 @@ func (c *cluster) checkMarks(ctx context.Context) (violations []string, err erro
 	return violations, nil
 }
 
-// markHistory holds the events about marked pods that have been checked, with their counts. An event can arrive a round late.
+// markHistory holds the events about marked pods that have been checked, with their counts. An
+// event can arrive a round late.
 type markHistory struct {
 	checked  map[types.UID]int32
 	previous round
 }
 
-// unexplainedMarks reports the pods that Herald has marked as not ready, although no fault has silenced their node.
+// unexplainedMarks reports the pods that Herald has marked as not ready, although no fault has
+// silenced their node.
 func (r *runner) unexplainedMarks(ctx context.Context, current round) (violations []string, err error) {
 	events, err := r.client.CoreV1().Events("").List(ctx, metav1.ListOptions{FieldSelector: "reason=podsTakenOut,involvedObject.kind=Pod"})
 	if err != nil {

@@ -19,7 +19,8 @@ const (
 // mutation changes one property of a Service.
 type mutation func(*corev1.Service)
 
-// newService returns a Service for the web pods. A label makes kube-proxy ignore the Service, so that kube-proxy does not disturb the measurements.
+// newService returns a Service for the web pods. A label makes kube-proxy ignore the Service, so
+// that kube-proxy does not disturb the measurements.
 func newService(name string, mutations ...mutation) *corev1.Service {
 	svc := &corev1.Service{
 		ObjectMeta: metav1.ObjectMeta{
@@ -36,7 +37,8 @@ func newService(name string, mutations ...mutation) *corev1.Service {
 	return svc
 }
 
-// families sets the IP families of a new Service. It does not change an existing Service, because the first family is immutable.
+// families sets the IP families of a new Service. It does not change an existing Service, because
+// the first family is immutable.
 func families(policy corev1.IPFamilyPolicy, families ...corev1.IPFamily) mutation {
 	return func(svc *corev1.Service) {
 		if svc.Spec.ClusterIP == "" {

@@ -18,8 +18,8 @@ type networkLoss struct {
 	cut, restore func(*lab.Lab, context.Context, lab.Host) error
 }
 
-// networkLosses are the ways in which a node can lose one of its networks. A node without the first network cannot reach the other
-// speakers, so those speakers take over all of the node's addresses.
+// networkLosses are the ways in which a node can lose one of its networks. A node without the first
+// network cannot reach the other speakers, so those speakers take over all of the node's addresses.
 var networkLosses = []networkLoss{
 	{"the first cable is out", []lab.Network{lab.LAN, lab.LAN2}, (*lab.Lab).CableOut, (*lab.Lab).CableIn},
 	{
@@ -43,8 +43,9 @@ var networkLosses = []networkLoss{
 	{"the second link does not exist", []lab.Network{lab.LAN2}, (*lab.Lab).DeleteInterface, (*lab.Lab).AddInterface},
 }
 
-// loseNetwork disconnects a node from a network, and reconnects it when the checks pass. For each address, exactly one node must answer:
-// the winner of the election among the nodes that are connected to the network of the address.
+// loseNetwork disconnects a node from a network, and reconnects it when the checks pass. For each
+// address, exactly one node must answer: the winner of the election among the nodes that are
+// connected to the network of the address.
 func loseNetwork(ctx context.Context, c *cluster, f fault) error {
 	loss := choose(f.rand(), networkLosses...)
 	c.log.debugf("%s: %s", f.node, loss.name)
@@ -54,7 +55,8 @@ func loseNetwork(ctx context.Context, c *cluster, f fault) error {
 	return errors.Join(c.awaitRespondersWithout(ctx, f.node, loss), loss.restore(c.lab, ctx, f.node))
 }
 
-// awaitRespondersWithout pauses the users and waits until other nodes have taken over the given node's addresses on the lost networks.
+// awaitRespondersWithout pauses the users and waits until other nodes have taken over the given
+// node's addresses on the lost networks.
 func (c *cluster) awaitRespondersWithout(ctx context.Context, node lab.Host, loss networkLoss) error {
 	c.userAccess.Lock()
 	defer c.userAccess.Unlock()
@@ -85,8 +87,8 @@ var (
 	reordering  = forwarder.Delivery{{Jitter: 10 * time.Millisecond}}
 )
 
-// disturbLink disturbs the link of a node to a random network. Other nodes may take over the node's addresses, but each address must have
-// exactly one responder while the link is disturbed.
+// disturbLink disturbs the link of a node to a random network. Other nodes may take over the node's
+// addresses, but each address must have exactly one responder while the link is disturbed.
 func disturbLink(deliver forwarder.Delivery) func(context.Context, *cluster, fault) error {
 	return func(ctx context.Context, c *cluster, f fault) error {
 		network := choose(f.rand(), lab.LAN, lab.LAN2)

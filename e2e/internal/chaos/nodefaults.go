@@ -39,7 +39,8 @@ func disconnectSecondCable(ctx context.Context, c *cluster, f fault) error {
 	return c.lab.PlugIn(ctx, lab.LAN2, f.node)
 }
 
-// isolatePort makes the switch of a random network drop all packets of the node. The link keeps its carrier.
+// isolatePort makes the switch of a random network drop all packets of the node. The link keeps its
+// carrier.
 func isolatePort(ctx context.Context, c *cluster, f fault) error {
 	network := choose(f.rand(), lab.LAN, lab.LAN2)
 	c.log.debugf("isolating %s on %s", f.node, network.Link())
@@ -66,7 +67,8 @@ func losePackets(ctx context.Context, c *cluster, f fault) error {
 	return c.shell(ctx, f.node, "nft delete table netdev loss")
 }
 
-// flapLink disconnects the cable repeatedly. Some outages are long enough for gossip to detect them, and some are not.
+// flapLink disconnects the cable repeatedly. Some outages are long enough for gossip to detect
+// them, and some are not.
 func flapLink(ctx context.Context, c *cluster, f fault) error {
 	random := f.rand()
 	for end := time.Now().Add(f.duration); time.Now().Before(end); {
@@ -88,8 +90,8 @@ func upTo(random *rand.Rand, d time.Duration) time.Duration {
 	return time.Duration(random.Int64N(int64(d)))
 }
 
-// freezeNode stops all processes of a node, like a suspended virtual machine. The kernel still answers for the node's own
-// addresses.
+// freezeNode stops all processes of a node, like a suspended virtual machine. The kernel still
+// answers for the node's own addresses.
 func freezeNode(ctx context.Context, c *cluster, f fault) error {
 	if err := c.shell(ctx, f.node, "kill -STOP -1"); err != nil {
 		return err
@@ -127,7 +129,8 @@ func excludeNode(ctx context.Context, c *cluster, f fault) error {
 	return c.setExcludeLabel(ctx, f.node, "null")
 }
 
-// setExcludeLabel sets the label that excludes a node from load balancers, or removes it if the JSON value is null.
+// setExcludeLabel sets the label that excludes a node from load balancers, or removes it if the
+// JSON value is null.
 func (c *cluster) setExcludeLabel(ctx context.Context, node lab.Host, value string) error {
 	patch := fmt.Sprintf(`{"metadata": {"labels": {%q: %s}}}`, corev1.LabelNodeExcludeBalancers, value)
 	return herald.Await(ctx, "the label of "+string(node), func(ctx context.Context) error {
@@ -220,11 +223,12 @@ func (c *cluster) deletePod(ctx context.Context, pod *corev1.Pod) error {
 	return c.kubectl(ctx, "delete", "pod", "--namespace", pod.Namespace, pod.Name, "--ignore-not-found")
 }
 
-// bfdProcess matches the command line of the BFD process that each speaker starts. All speakers have one, because the BGPPeer
-// in configuration.yaml has a BFD profile.
+// bfdProcess matches the command line of the BFD process that each speaker starts. All speakers
+// have one, because the BGPPeer in configuration.yaml has a BFD profile.
 const bfdProcess = "^/proc/self/exe bfd$"
 
-// bfdTimeout is how long killBFD waits for a BFD process. The process does not exist while the speaker starts, or just after another kill.
+// bfdTimeout is how long killBFD waits for a BFD process. The process does not exist while the
+// speaker starts, or just after another kill.
 const bfdTimeout = 10 * time.Second
 
 func killBFD(ctx context.Context, c *cluster, f fault) error {
@@ -249,8 +253,9 @@ func freezeProcess(ctx context.Context, p *os.Process) error {
 	return errors.Join(err, p.Signal(syscall.SIGCONT))
 }
 
-// starveProcess lets a process run for a tenth of the time, like a container that uses up its CPU limit. The process still answers each ARP
-// request before the next request arrives, so that the checks see its answers.
+// starveProcess lets a process run for a tenth of the time, like a container that uses up its CPU
+// limit. The process still answers each ARP request before the next request arrives, so that the
+// checks see its answers.
 func starveProcess(ctx context.Context, p *os.Process) (err error) {
 	for err == nil && ctx.Err() == nil {
 		err = p.Signal(syscall.SIGSTOP)
@@ -263,7 +268,8 @@ func starveProcess(ctx context.Context, p *os.Process) (err error) {
 
 func killProcess(_ context.Context, p *os.Process) error { return p.Kill() }
 
-// starveSpeaker gives a speaker little CPU time. Addresses may move, but each must have exactly one responder during the fault.
+// starveSpeaker gives a speaker little CPU time. Addresses may move, but each must have exactly one
+// responder during the fault.
 func starveSpeaker(ctx context.Context, c *cluster, f fault) error {
 	return c.disturbSpeakers(ctx, starveProcess, []lab.Host{f.node}, func() error {
 		sleep(ctx, f.duration)
@@ -271,8 +277,8 @@ func starveSpeaker(ctx context.Context, c *cluster, f fault) error {
 	})
 }
 
-// cutOffWithWatchers disconnects a node and, at the same moment, disturbs the speakers that watch it. The remaining nodes must notice the
-// failure and take over.
+// cutOffWithWatchers disconnects a node and, at the same moment, disturbs the speakers that watch
+// it. The remaining nodes must notice the failure and take over.
 func cutOffWithWatchers(disturb disturbance) func(context.Context, *cluster, fault) error {
 	return func(ctx context.Context, c *cluster, f fault) error {
 		return c.disturbSpeakers(ctx, disturb, watchers(c.lab.NodeNames(), f.node), func() error {
@@ -285,7 +291,8 @@ func cutOffWithWatchers(disturb disturbance) func(context.Context, *cluster, fau
 	}
 }
 
-// watchers returns the two nodes whose speakers watch a node: the node's two predecessors in the ring of nodes, sorted by name.
+// watchers returns the two nodes whose speakers watch a node: the node's two predecessors in the
+// ring of nodes, sorted by name.
 func watchers(nodes []lab.Host, node lab.Host) []lab.Host {
 	i, n := slices.Index(nodes, node), len(nodes)
 	return []lab.Host{nodes[(i+n-1)%n], nodes[(i+n-2)%n]}
@@ -312,7 +319,8 @@ func (c *cluster) disturbSpeakers(ctx context.Context, disturb disturbance, node
 	return errors.Join(err, disturbed.Wait())
 }
 
-// speakerProcess returns the speaker of a node as a process of this machine, so that signals reach it without delay.
+// speakerProcess returns the speaker of a node as a process of this machine, so that signals reach
+// it without delay.
 func (c *cluster) speakerProcess(ctx context.Context, node lab.Host) (*os.Process, error) {
 	pod, err := c.speaker(ctx, node)
 	if err != nil {

@@ -14,11 +14,12 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// invalidObject conflicts with the rest of the configuration. The faults use conflicts, because the API server does not store
-// an object that is invalid by itself.
+// invalidObject conflicts with the rest of the configuration. The faults use conflicts, because the
+// API server does not store an object that is invalid by itself.
 type invalidObject struct {
 	manifest string
-	// message is a part of the reported error. The error may name this object or the conflicting object.
+	// message is a part of the reported error. The error may name this object or the conflicting
+	// object.
 	message string
 }
 
@@ -39,8 +40,8 @@ var invalidObjects = []invalidObject{
 const sharedPool = `{apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: shared, namespace: metallb-system},
   spec: {autoAssign: false, addresses: [192.168.11.0/26, "fd00:11::/122"]}}`
 
-// storeInvalidObject stores an invalid object while the webhook is unreachable, waits until a ConfigurationState reports it,
-// and reverts the change. No Service may lose an address.
+// storeInvalidObject stores an invalid object while the webhook is unreachable, waits until a
+// ConfigurationState reports it, and reverts the change. No Service may lose an address.
 func storeInvalidObject(ctx context.Context, c *cluster, f fault) error {
 	n := int(f.random % uint64(len(invalidObjects)))
 	invalid := invalidObjects[n]
@@ -72,8 +73,8 @@ func (o invalidObject) isReported(states []unstructured.Unstructured) bool {
 	})
 }
 
-// applyWithoutWebhook applies a manifest while the API server cannot reach Herald's webhook. The webhook's failure policy then
-// accepts everything.
+// applyWithoutWebhook applies a manifest while the API server cannot reach Herald's webhook. The
+// webhook's failure policy then accepts everything.
 func (c *cluster) applyWithoutWebhook(ctx context.Context, manifest string) error {
 	block := "nft -f - <<'END'\nadd table inet webhook\nadd chain inet webhook out { type filter hook output priority -300; }\n" +
 		"add rule inet webhook out tcp dport 9443 reject with tcp reset\nEND"

@@ -16,16 +16,18 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/herald"
 )
 
-// Faults in which an operator moves and renumbers addresses of Services, following the documented steps. Each step must reach
-// the API server within the grace period for pool changes. So no API server fault may happen in the same round.
-// A round has at most one fault per target, so these faults use targetAPIServer.
+// Faults in which an operator moves and renumbers addresses of Services, following the documented
+// steps. Each step must reach the API server within the grace period for pool changes. So no API
+// server fault may happen in the same round. A round has at most one fault per target, so these
+// faults use targetAPIServer.
 
 const (
 	editedPools     = 3
 	editedAddresses = 6 // of each family
 )
 
-// poolLayout maps each address to the number of its pool. The first layout has all addresses in pool 0, see configuration.yaml.
+// poolLayout maps each address to the number of its pool. The first layout has all addresses in
+// pool 0, see configuration.yaml.
 type poolLayout [editedAddresses]int
 
 // editPools moves addresses to other pools and back. This renames, splits and merges pools.
@@ -47,7 +49,8 @@ func randomLayout(random *rand.Rand) (l poolLayout) {
 	return l
 }
 
-// changeTo removes the addresses from their old pools, and adds them to their new pools. In between, the addresses must stay announced.
+// changeTo removes the addresses from their old pools, and adds them to their new pools. In
+// between, the addresses must stay announced.
 func (l poolLayout) changeTo(ctx context.Context, c *cluster, next poolLayout) error {
 	c.log.debugf("moving addresses from pools %v to %v", l, next)
 	err := l.each(next, func(pool int, now, remaining, _ []int) error {
@@ -70,7 +73,8 @@ func (l poolLayout) changeTo(ctx context.Context, c *cluster, next poolLayout) e
 	})
 }
 
-// each calls the function "edit" once per pool. It passes the pool's current addresses, the addresses that stay, and the pool's addresses in the next layout.
+// each calls the function "edit" once per pool. It passes the pool's current addresses, the
+// addresses that stay, and the pool's addresses in the next layout.
 func (l poolLayout) each(next poolLayout, edit func(pool int, now, remaining, after []int) error) error {
 	for pool := range editedPools {
 		var now, remaining, after []int
@@ -94,7 +98,8 @@ func (l poolLayout) each(next poolLayout, edit func(pool int, now, remaining, af
 
 func poolName(pool int) string { return fmt.Sprintf("edited-%d", pool) }
 
-// poolManifest returns a pool with the given addresses, reserved for the static Services with the label pool=edited.
+// poolManifest returns a pool with the given addresses, reserved for the static Services with the
+// label pool=edited.
 func poolManifest(pool int, numbers []int) string {
 	var ranges []string
 	for _, n := range numbers {
@@ -105,7 +110,8 @@ func poolManifest(pool int, numbers []int) string {
 		poolName(pool), herald.Namespace, strings.Join(ranges, `", "`))
 }
 
-// renumbering lists the two versions of the pool "renumbered". Each entry also has the addresses that the static Service requests.
+// renumbering lists the two versions of the pool "renumbered". Each entry also has the addresses
+// that the static Service requests.
 var renumbering = []struct{ ranges, request string }{
 	{`["192.168.14.0/28", "fd00:14::/124"]`, "192.168.14.1,fd00:14::1"},
 	{`["192.168.14.0/28", "fd00:14:1::/124"]`, "192.168.14.1,fd00:14:1::1"},
@@ -113,8 +119,9 @@ var renumbering = []struct{ ranges, request string }{
 
 const renumberedService = staticPrefix + "renumbered-0"
 
-// renumber makes two changes in a random order: it replaces the IPv6 range of a pool, and the IPv6 address that a Service requests.
-// Then it reverts both changes. The Service must keep its IPv4 address.
+// renumber makes two changes in a random order: it replaces the IPv6 range of a pool, and the IPv6
+// address that a Service requests. Then it reverts both changes. The Service must keep its IPv4
+// address.
 func renumber(ctx context.Context, c *cluster, f fault) error {
 	random := f.rand()
 	for _, n := range []int{1, 0} {

@@ -8,7 +8,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// The webhook rejects pools that have the same address, so an edit must remove an address from its old pool first.
+// The webhook rejects pools that have the same address, so an edit must remove an address from its
+// old pool first.
 func TestEditedPoolsNeverOverlap(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 0))
 	for range 1000 {

@@ -107,8 +107,9 @@ func (g growth) isSameProcess() bool {
 	return g.before.Pod == g.after.Pod && g.before.Started == g.after.Started
 }
 
-// compareStats compares each process with the process that had the same role in the earlier measurement. If the standby is a different
-// process now, it may have been the leader and still have a leader's caches. Such a standby is compared with the earlier leader.
+// compareStats compares each process with the process that had the same role in the earlier
+// measurement. If the standby is a different process now, it may have been the leader and still
+// have a leader's caches. Such a standby is compared with the earlier leader.
 func compareStats(before, after []processStats) (all []growth) {
 	byRole := map[string]processStats{}
 	for _, b := range before {

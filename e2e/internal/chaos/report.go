@@ -26,9 +26,9 @@ type roundResult struct {
 	violations []string
 }
 
-// measurements are the results of a round. "unanswered" is the longest time for which an address of a static Service had no responder.
-// "duplicate" is the longest time for which such an address had several responders.
-// stableAfter is the time from the last repair until the cluster was stable.
+// measurements are the results of a round. "unanswered" is the longest time for which an address of
+// a static Service had no responder. "duplicate" is the longest time for which such an address had
+// several responders. stableAfter is the time from the last repair until the cluster was stable.
 type measurements struct{ unanswered, duplicate, stableAfter time.Duration }
 
 func (r *Report) add(injected round, m measurements, violations []string) {
@@ -42,7 +42,8 @@ func (r *Report) violations() (count int) {
 	return count + len(r.finalViolations)
 }
 
-// Err returns an error if there are violations, or if a kind of fault never had an effect and was therefore not tested.
+// Err returns an error if there are violations, or if a kind of fault never had an effect and was
+// therefore not tested.
 func (r *Report) Err() error {
 	if count := r.violations(); count > 0 {
 		return fmt.Errorf("found %d violations; repeat the run with -seed %d", count, r.seed)
@@ -88,7 +89,8 @@ func (r *Report) countFaults(kind string) (count int) {
 	return count
 }
 
-// faultTable has a row for each kind of fault, with measurements from the rounds that had no other fault.
+// faultTable has a row for each kind of fault, with measurements from the rounds that had no other
+// fault.
 func (r *Report) faultTable() table.Table {
 	t := table.Table{Heading: []string{"", "faults", "rounds", "violations", "unanswered", "max", "several", "max", "stable after", "max"}}
 	for _, k := range r.kinds {

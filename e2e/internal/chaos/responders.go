@@ -30,7 +30,8 @@ type networkProbe struct {
 	targets arpprobe.Targets
 }
 
-// watchResponders starts one probe per network. The probes run on the host "client". Call setHeld to add addresses.
+// watchResponders starts one probe per network. The probes run on the host "client". Call setHeld
+// to add addresses.
 func watchResponders(ctx context.Context, l *lab.Lab) (*responderMonitor, error) {
 	m := &responderMonitor{nodes: map[string]lab.Host{}, timeline: newTimeline()}
 	command := func(ctx context.Context, args ...string) (*exec.Cmd, error) {
@@ -76,7 +77,8 @@ func (m *responderMonitor) readResults(p *networkProbe) {
 	}
 }
 
-// nodesWithMACs returns the nodes with these MAC addresses. For an unknown MAC address, it returns the MAC address as the host name.
+// nodesWithMACs returns the nodes with these MAC addresses. For an unknown MAC address, it returns
+// the MAC address as the host name.
 func (m *responderMonitor) nodesWithMACs(macs []string) (hosts []lab.Host) {
 	for _, mac := range macs {
 		hosts = append(hosts, cmp.Or(m.nodes[mac], lab.Host(mac)))
@@ -106,8 +108,9 @@ func (m *responderMonitor) setHeld(address netip.Addr, held bool) {
 	}
 }
 
-// read passes the timeline to a function. The timeline is valid only during the call. The function must not read the Services,
-// or it could deadlock: the watch of the Services holds its own lock while it calls setHeld.
+// read passes the timeline to a function. The timeline is valid only during the call. The function
+// must not read the Services, or it could deadlock: the watch of the Services holds its own lock
+// while it calls setHeld.
 func (m *responderMonitor) read(view func(*timeline)) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

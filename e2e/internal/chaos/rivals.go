@@ -20,13 +20,14 @@ import (
 const (
 	// rivalInterval is how often a rival checks whether Herald has restored an object.
 	rivalInterval = 50 * time.Millisecond
-	// maxRestored is how many times Herald may restore an object during a fault. The leader restores the object a few times immediately, and then
-	// backs off. A new leader starts with no backoff. Without the backoff, Herald would restore the object more than ten times a second.
+	// maxRestored is how many times Herald may restore an object during a fault. The leader
+	// restores the object a few times immediately, and then backs off. A new leader starts with no
+	// backoff. Without the backoff, Herald would restore the object more than ten times a second.
 	maxRestored = 20
 )
 
-// compete changes an object again whenever Herald has restored it, until the fault ends. The change function reports whether it
-// had to change the object.
+// compete changes an object again whenever Herald has restored it, until the fault ends. The change
+// function reports whether it had to change the object.
 func compete(ctx context.Context, c *cluster, f fault, change func(context.Context) (changed bool, err error)) error {
 	count := 0
 	for end := time.Now().Add(f.duration); time.Now().Before(end) && ctx.Err() == nil; sleep(ctx, rivalInterval) {
@@ -72,8 +73,8 @@ func isOverwritten(svc *corev1.Service) bool {
 	})
 }
 
-// overwriteAddresses writes other addresses into the status of a Service, like a second load balancer. The nodes must keep
-// announcing the addresses that Herald assigned.
+// overwriteAddresses writes other addresses into the status of a Service, like a second load
+// balancer. The nodes must keep announcing the addresses that Herald assigned.
 func overwriteAddresses(ctx context.Context, c *cluster, f fault) error {
 	name, random := c.chooseStatic(f), f.rand()
 	err := compete(ctx, c, f, func(ctx context.Context) (bool, error) {
@@ -88,7 +89,8 @@ func overwriteAddresses(ctx context.Context, c *cluster, f fault) error {
 	return errors.Join(err, c.awaitSingleResponders(ctx))
 }
 
-// heraldPrefix is the prefix of the conditions and annotations that Herald writes. Some annotations that users set have the same prefix.
+// heraldPrefix is the prefix of the conditions and annotations that Herald writes. Some annotations
+// that users set have the same prefix.
 const (
 	heraldPrefix     = "metallb.io/"
 	poolOfAddresses  = heraldPrefix + "ip-allocated-from-pool"

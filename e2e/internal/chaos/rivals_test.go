@@ -43,7 +43,8 @@ func TestTooManyRestoresAreAViolation(t *testing.T) {
 	}
 }
 
-// A rival overwrites the addresses in the status. This counts as a violation only if Herald then writes an address other than the original one.
+// A rival overwrites the addresses in the status. This counts as a violation only if Herald then
+// writes an address other than the original one.
 func TestOverwrittenAddressesAreNotLost(t *testing.T) {
 	const own = "10.0.0.1"
 	for n, overwrite := range rivalStatuses {

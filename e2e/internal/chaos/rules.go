@@ -38,8 +38,9 @@ func sameRequest(a, b *corev1.Service) bool {
 	return equality.Semantic.DeepEqual(addressRequest(a), addressRequest(b))
 }
 
-// addressRequest copies only those fields of a Service that affect its addresses. Ports and pods matter only for a
-// Service that may share an address. Namespace and labels do not matter, because users do not change them.
+// addressRequest copies only those fields of a Service that affect its addresses. Ports and pods
+// matter only for a Service that may share an address. Namespace and labels do not matter, because
+// users do not change them.
 func addressRequest(svc *corev1.Service) *corev1.Service {
 	request := &corev1.Service{Spec: corev1.ServiceSpec{
 		Type: svc.Spec.Type, LoadBalancerClass: svc.Spec.LoadBalancerClass, LoadBalancerIP: svc.Spec.LoadBalancerIP,
@@ -63,15 +64,18 @@ func addressRequest(svc *corev1.Service) *corev1.Service {
 }
 
 const (
-	// An event can seem older than the change that it explains, because timestamps are truncated to seconds and a watch shows changes with a delay.
-	// eventTolerance is the largest accepted difference.
+	// An event can seem older than the change that it explains, because timestamps are truncated to
+	// seconds and a watch shows changes with a delay. eventTolerance is the largest accepted
+	// difference.
 	eventTolerance = 5 * time.Second
-	// maxEvents is the number of events that a program can record for one object in a burst. client-go drops most further events:
-	// https://pkg.go.dev/k8s.io/client-go/tools/record, defaultSpamBurst.
+	// maxEvents is the number of events that a program can record for one object in a burst.
+	// client-go drops most further events: https://pkg.go.dev/k8s.io/client-go/tools/record,
+	// defaultSpamBurst.
 	maxEvents = 25
 )
 
-// isExplained returns true if a ClearAssignment event explains the loss, or if there are so many events that client-go may have dropped one.
+// isExplained returns true if a ClearAssignment event explains the loss, or if there are so many
+// events that client-go may have dropped one.
 func (l addressLoss) isExplained(events []corev1.Event) bool {
 	written := 0
 	for i := range events {
@@ -103,7 +107,8 @@ type snapshot struct {
 	disconnected map[lab.Network]lab.Host
 }
 
-// Pools in configuration.yaml: "changing" gets other ranges during the run, "routed" is announced by BGP only.
+// Pools in configuration.yaml: "changing" gets other ranges during the run, "routed" is announced
+// by BGP only.
 var (
 	changingPool = []netip.Prefix{netip.MustParsePrefix("192.168.12.0/24"), netip.MustParsePrefix("fd00:12::/64")}
 	routedPool   = []netip.Prefix{netip.MustParsePrefix("198.51.100.0/24"), netip.MustParsePrefix("2001:db8:51::/120")}
@@ -163,9 +168,10 @@ func (s snapshot) holders() map[netip.Addr][]*corev1.Service {
 	return all
 }
 
-// expectedResponders returns a list of nodes for each address on the LAN. Exactly one of these nodes must answer. If the list is empty,
-// no node may answer. Usually the list contains only the winner of the election. If the address belongs to a Service that shares any address,
-// the list contains all candidates, because the election also depends on other Services.
+// expectedResponders returns a list of nodes for each address on the LAN. Exactly one of these
+// nodes must answer. If the list is empty, no node may answer. Usually the list contains only the
+// winner of the election. If the address belongs to a Service that shares any address, the list
+// contains all candidates, because the election also depends on other Services.
 func (s snapshot) expectedResponders() map[netip.Addr][]lab.Host {
 	all := map[netip.Addr][]lab.Host{}
 	for address, holders := range s.holders() {
@@ -218,7 +224,8 @@ func (s snapshot) forbiddenSharing() (violations []string) {
 	return violations
 }
 
-// wrongAddressCount reports Services with too few or too many addresses. The pools have enough addresses for all Services.
+// wrongAddressCount reports Services with too few or too many addresses. The pools have enough
+// addresses for all Services.
 func (s snapshot) wrongAddressCount() (violations []string) {
 	for i := range s.services {
 		svc, want := &s.services[i], 0

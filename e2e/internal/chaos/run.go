@@ -28,11 +28,13 @@ type Options struct {
 	Log       io.Writer // receives all events
 }
 
-// maxViolations is the number of violations that ends a run early. Otherwise each later round would report a persistent violation again.
+// maxViolations is the number of violations that ends a run early. Otherwise each later round would
+// report a persistent violation again.
 const maxViolations = 10
 
-// Run creates a lab, runs all rounds and removes the lab. The report contains the violations that the checks found. An error
-// means that the run itself failed; the report then covers the rounds before the failure.
+// Run creates a lab, runs all rounds and removes the lab. The report contains the violations that
+// the checks found. An error means that the run itself failed; the report then covers the rounds
+// before the failure.
 func Run(ctx context.Context, o Options) (report *Report, err error) {
 	if !o.Keep {
 		// Remove the lab even if ctx was cancelled.
@@ -152,8 +154,9 @@ func (c *cluster) chooseNodes(ctx context.Context, planned round) (round, error)
 	return chosen, nil
 }
 
-// injectFaults injects all faults of a round at the same time and returns when all are repaired. The returned round has only
-// the faults that had an effect. If a fault returns an error, that is a violation.
+// injectFaults injects all faults of a round at the same time and returns when all are repaired.
+// The returned round has only the faults that had an effect. If a fault returns an error, that is a
+// violation.
 func (r *runner) injectFaults(ctx context.Context, planned round) (injected round, violations []string) {
 	results := make([]error, len(planned.faults))
 	done := make(chan struct{})
@@ -193,8 +196,9 @@ func (r *runner) injectFault(ctx context.Context, f fault) error {
 	return nil
 }
 
-// longestOutages looks at all LAN addresses of static Services. It returns the longest gap without an answer, and the longest total time
-// that one address had several responders. A missing answer counts only while the Service has endpoints.
+// longestOutages looks at all LAN addresses of static Services. It returns the longest gap without
+// an answer, and the longest total time that one address had several responders. A missing answer
+// counts only while the Service has endpoints.
 func (c *cluster) longestOutages(t *timeline, static map[string][]netip.Addr, since time.Time) (unanswered, duplicate time.Duration) {
 	for service, addresses := range static {
 		excluded := c.endpoints.noEndpointIntervals(service)
@@ -231,7 +235,8 @@ func (r *runner) startLeakCheck(ctx context.Context) error {
 	return err
 }
 
-// idleTime is the pause before a measurement. During the pause, requests to the API server finish and their connections close.
+// idleTime is the pause before a measurement. During the pause, requests to the API server finish
+// and their connections close.
 const idleTime = 5 * time.Second
 
 // measureIdle measures all processes while there are only static Services.

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// runLog records events with the time since the start of the run. If a round has violations, all of its events are printed.
+// runLog records events with the time since the start of the run. If a round has violations, all of
+// its events are printed.
 type runLog struct {
 	out, all io.Writer
 	start    time.Time
@@ -17,7 +18,8 @@ type runLog struct {
 	lines []string   // of the current round
 }
 
-// newRunLog returns a log that writes important events to the first writer, and every event to the second.
+// newRunLog returns a log that writes important events to the first writer, and every event to the
+// second.
 func newRunLog(out, all io.Writer) *runLog { return &runLog{out: out, all: all, start: time.Now()} }
 
 // debugf logs an event that is only needed to understand a violation.

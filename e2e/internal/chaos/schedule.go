@@ -43,7 +43,8 @@ func selectKinds(all []faultKind, expression string) ([]faultKind, error) {
 	return selected, nil
 }
 
-// target is the part of the cluster that a fault affects. Faults in the same round have different targets.
+// target is the part of the cluster that a fault affects. Faults in the same round have different
+// targets.
 type target int
 
 const (
@@ -116,12 +117,14 @@ func (r round) row() string {
 // schedule contains all rounds of a run.
 type schedule struct {
 	rounds []round
-	// leakCheckFrom is the index of the first round of the leak check. From this round on, no fault restarts the protected controller or
-	// the speaker on protectedNode, so that leaks have time to show.
+	// leakCheckFrom is the index of the first round of the leak check. From this round on, no fault
+	// restarts the protected controller or the speaker on protectedNode, so that leaks have time to
+	// show.
 	leakCheckFrom int
 }
 
-// skips reports whether to skip a round. After a third of the time limit, a run skips ahead to the leak check, which gets the remaining time.
+// skips reports whether to skip a round. After a third of the time limit, a run skips ahead to the
+// leak check, which gets the remaining time.
 func (s schedule) skips(index int, elapsed, limit time.Duration) bool {
 	return limit > 0 && elapsed > limit/3 && index < s.leakCheckFrom && s.leakCheckFrom < len(s.rounds)
 }
@@ -129,8 +132,9 @@ func (s schedule) skips(index int, elapsed, limit time.Duration) bool {
 // protectedNode is the node whose speaker is not restarted during the leak check.
 const protectedNode lab.Host = "node1"
 
-// newSchedule creates a random schedule with the given number of faults and at least one of each kind. At least a third of the faults
-// come before the leak check. They include all faults that restart the leading controller or several speakers.
+// newSchedule creates a random schedule with the given number of faults and at least one of each
+// kind. At least a third of the faults come before the leak check. They include all faults that
+// restart the leading controller or several speakers.
 func newSchedule(kinds []faultKind, seed uint64, count int, nodes []lab.Host) schedule {
 	g := generator{random: rand.New(rand.NewPCG(seed, 0)), nodes: nodes}
 	var early, late []faultKind
@@ -202,7 +206,8 @@ func (g generator) rounds(kinds []faultKind) (all []round) {
 // maxNodes limits the number of nodes that a round affects, so that enough nodes are left to take over.
 const maxNodes = 3
 
-// newFault creates a fault for a round. The second result is false if the fault does not fit, for example because its target is taken.
+// newFault creates a fault for a round. The second result is false if the fault does not fit, for
+// example because its target is taken.
 func (g generator) newFault(k faultKind, r round) (f fault, ok bool) {
 	affected := map[lab.Host]bool{}
 	for _, other := range r.faults {

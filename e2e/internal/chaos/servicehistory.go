@@ -18,8 +18,8 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/herald"
 )
 
-// serviceHistory records all versions of all Services. It finds addresses that two Services had at the same time, and
-// addresses that a Service lost.
+// serviceHistory records all versions of all Services. It finds addresses that two Services had at
+// the same time, and addresses that a Service lost.
 type serviceHistory struct {
 	log *runLog
 	// setHeld is called when an address is assigned or becomes free.
@@ -75,8 +75,8 @@ func watchServices(ctx context.Context, client kubernetes.Interface, setHeld fun
 	return h
 }
 
-// watchObjects calls the list function, and then the callback for each later change. When the watch ends or fails, watchObjects starts
-// again immediately. An informer would wait up to a minute.
+// watchObjects calls the list function, and then the callback for each later change. When the watch
+// ends or fails, watchObjects starts again immediately. An informer would wait up to a minute.
 func watchObjects[T runtime.Object](ctx context.Context, startWatch func(context.Context, metav1.ListOptions) (watch.Interface, error), list func() (version string, err error), changed func(object T, exists bool)) {
 	for ; ctx.Err() == nil; sleep(ctx, 100*time.Millisecond) {
 		version, err := list()
@@ -122,8 +122,8 @@ func (h *serviceHistory) existing() map[types.UID]*corev1.Service {
 	return all
 }
 
-// update records versions of Services that existed at the same moment. It compares the holders of addresses only after it has recorded
-// all versions.
+// update records versions of Services that existed at the same moment. It compares the holders of
+// addresses only after it has recorded all versions.
 func (h *serviceHistory) update(services ...*corev1.Service) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -198,7 +198,8 @@ func (r *serviceRecord) addresses() []netip.Addr {
 	return addresses(r.latest())
 }
 
-// checkGain checks an address that a Service has just received. No other Service may have this address, unless the two may share it.
+// checkGain checks an address that a Service has just received. No other Service may have this
+// address, unless the two may share it.
 func (h *serviceHistory) checkGain(r *serviceRecord, address netip.Addr) {
 	for _, other := range h.services {
 		if other == r || other.deleted || !slices.Contains(other.addresses(), address) {
@@ -228,10 +229,12 @@ func mayHaveShared(as, bs []version) bool {
 	})
 }
 
-// checkLoss records the loss of an address. For a static Service, the loss is a violation unless the Service requests another address.
-// Any other Service may lose an address if its user recently changed the address request, while the Service had this address.
-// Otherwise the loss is recorded, and unexplainedLosses later looks for a Kubernetes event that explains it.
-// A change is recent unless it was already controllerDelay old at the last call of collect. The controller has applied all changes of that age.
+// checkLoss records the loss of an address. For a static Service, the loss is a violation unless
+// the Service requests another address. Any other Service may lose an address if its user recently
+// changed the address request, while the Service had this address. Otherwise the loss is recorded,
+// and unexplainedLosses later looks for a Kubernetes event that explains it. A change is recent
+// unless it was already controllerDelay old at the last call of collect. The controller has applied
+// all changes of that age.
 func (h *serviceHistory) checkLoss(r *serviceRecord, address netip.Addr) {
 	svc, lastWithAddress := r.latest(), len(r.versions)-2
 	applied := h.collected.Add(-controllerDelay) // the controller had applied all earlier requests when the cluster was last found stable

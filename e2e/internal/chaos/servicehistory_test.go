@@ -22,7 +22,8 @@ func versionOf(uid, name, address string, mutations ...mutation) corev1.Service 
 	return svc
 }
 
-// After an interruption of the watch, the order of the missed changes is unknown. Exchanged addresses must not count as assigned twice.
+// After an interruption of the watch, the order of the missed changes is unknown. Exchanged
+// addresses must not count as assigned twice.
 func TestServicesThatExchangeAddressesDuringAnInterruption(t *testing.T) {
 	h := emptyHistory()
 	h.replaceAll([]corev1.Service{versionOf("a", "a", "10.0.0.1"), versionOf("b", "b", "10.0.0.2"), versionOf("c", "c", "10.0.0.3")})
@@ -88,8 +89,9 @@ func TestServiceHistory(t *testing.T) {
 	}
 }
 
-// A Service requests another pool, the cluster is found stable, and later the Service loses its address. The request explains the loss only
-// if it came less than controllerDelay before the cluster was found stable. The controller would already have applied an older request.
+// A Service requests another pool, the cluster is found stable, and later the Service loses its
+// address. The request explains the loss only if it came less than controllerDelay before the
+// cluster was found stable. The controller would already have applied an older request.
 func TestRequestExplainsALossOnlyForAWhile(t *testing.T) {
 	for _, c := range []struct {
 		name                        string

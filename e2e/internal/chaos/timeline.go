@@ -23,7 +23,8 @@ type span struct {
 
 func newTimeline() *timeline { return &timeline{spans: map[netip.Addr][]span{}} }
 
-// add records the changes that a probe found. Each network has its own probe, so results can arrive out of order.
+// add records the changes that a probe found. Each network has its own probe, so results can arrive
+// out of order.
 func (t *timeline) add(at time.Time, changes map[netip.Addr][]lab.Host) {
 	if at.After(t.end) {
 		t.end = at
@@ -43,8 +44,8 @@ func (t *timeline) discard(before time.Time) {
 	}
 }
 
-// current returns the hosts that answer for an address now, and since when. For an address that was not probed yet it returns
-// no hosts and the time of the last probe.
+// current returns the hosts that answer for an address now, and since when. For an address that was
+// not probed yet it returns no hosts and the time of the last probe.
 func (t *timeline) current(address netip.Addr) (hosts []lab.Host, since time.Time) {
 	spans := t.spans[address]
 	if len(spans) == 0 {
@@ -64,11 +65,12 @@ func (t *timeline) currentOfAny(addresses []netip.Addr) (all []lab.Host) {
 	return slices.Compact(all)
 }
 
-// tolerance is the longest gap that does not count as an outage. A gap this short means that an answer came late, during the next probe.
+// tolerance is the longest gap that does not count as an outage. A gap this short means that an
+// answer came late, during the next probe.
 const tolerance = arpprobe.Interval + arpprobe.Interval/2
 
-// longestUnanswered returns the longest period in which no host answered for an address. It ignores the excluded intervals and
-// everything before the given time.
+// longestUnanswered returns the longest period in which no host answered for an address. It ignores
+// the excluded intervals and everything before the given time.
 func (t *timeline) longestUnanswered(address netip.Addr, since time.Time, excluded []interval) (longest time.Duration) {
 	t.each(address, since, func(hosts []lab.Host, i interval) {
 		if len(hosts) > 0 {
@@ -83,7 +85,8 @@ func (t *timeline) longestUnanswered(address netip.Addr, since time.Time, exclud
 	return longest
 }
 
-// timeWithDuplicates returns how long, in total, several hosts have answered for an address since the given time.
+// timeWithDuplicates returns how long, in total, several hosts have answered for an address since
+// the given time.
 func (t *timeline) timeWithDuplicates(address netip.Addr, since time.Time) (total time.Duration) {
 	t.each(address, since, func(hosts []lab.Host, i interval) {
 		if len(hosts) > 1 {

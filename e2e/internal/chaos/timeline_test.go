@@ -17,7 +17,8 @@ func at(ms int) time.Time { return origin.Add(time.Duration(ms) * time.Milliseco
 
 func ms(n int) time.Duration { return time.Duration(n) * time.Millisecond }
 
-// takeovers is a timeline with two takeovers: one with a gap, and one in which both hosts answer for a while.
+// takeovers is a timeline with two takeovers: one with a gap, and one in which both hosts answer
+// for a while.
 func takeovers() *timeline {
 	t := newTimeline()
 	for _, s := range []struct {

@@ -49,8 +49,9 @@ func (u user) run(ctx context.Context) {
 	}
 }
 
-// asUser waits while the users are paused, makes one request, and logs its description and result. Requests may fail while the API
-// server is down. If the API server rejects a request as invalid, this program has a bug.
+// asUser waits while the users are paused, makes one request, and logs its description and result.
+// Requests may fail while the API server is down. If the API server rejects a request as invalid,
+// this program has a bug.
 func (c *cluster) asUser(ctx context.Context, request func(context.Context) (description string, err error)) {
 	c.userAccess.RLock()
 	defer c.userAccess.RUnlock()
@@ -91,7 +92,8 @@ func (u user) changeService(ctx context.Context, name string) (verb string, err 
 	return "update", err
 }
 
-// changingRanges are the sets of address ranges that the pool "changing" can have. Each set has enough addresses for all Services.
+// changingRanges are the sets of address ranges that the pool "changing" can have. Each set has
+// enough addresses for all Services.
 var changingRanges = []string{
 	`["192.168.12.0/26", "fd00:12::/122"]`,
 	`["192.168.12.16-192.168.12.63", "fd00:12::10-fd00:12::3f"]`,

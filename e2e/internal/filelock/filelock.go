@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Lock waits for an exclusive lock on a file (flock(2)). The lock also blocks other calls in the same process. The kernel
-// releases the lock when the process exits or crashes.
+// Lock waits for an exclusive lock on a file (flock(2)). The lock also blocks other calls in the
+// same process. The kernel releases the lock when the process exits or crashes.
 func Lock(file string) (unlock func(), err error) {
 	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 		return nil, err

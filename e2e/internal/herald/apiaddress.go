@@ -83,7 +83,8 @@ func NodeAddress(node lab.Host, family netip.Addr) netip.Addr {
 	return lab.AddressesOf(node).V6
 }
 
-// AwaitAPIMembers waits until the metrics of each node show that it sees all nodes, and that its API server is ready.
+// AwaitAPIMembers waits until the metrics of each node show that it sees all nodes, and that its
+// API server is ready.
 func AwaitAPIMembers(ctx context.Context, l *lab.Lab, address netip.Addr, nodes ...lab.Host) error {
 	return Await(ctx, "the members to see each other", func(ctx context.Context) error {
 		for _, node := range nodes {
@@ -117,8 +118,9 @@ func APIAddressPage(ctx context.Context, l *lab.Lab, address netip.Addr, node la
 		"http://"+netip.AddrPortFrom(NodeAddress(node, address), port).String()+path)
 }
 
-// ProbeAPI opens connections to the API server from the host "client". An attempt succeeds if the process answers: the kernel alone also accepts
-// connections for a process that hangs. The probe speaks plain HTTP and takes the refusal as the answer, because 100 TLS handshakes a second would
+// ProbeAPI opens connections to the API server from the host "client". An attempt succeeds if the
+// process answers: the kernel alone also accepts connections for a process that hangs. The probe
+// speaks plain HTTP and takes the refusal as the answer, because 100 TLS handshakes a second would
 // load the machine.
 func ProbeAPI(l *lab.Lab, address netip.Addr, timeout time.Duration) *probe.Probe {
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
@@ -165,8 +167,9 @@ func SignalOn(ctx context.Context, l *lab.Lab, node lab.Host, pattern, signal st
 	return err
 }
 
-// ReplaceAPIServer changes the manifest of an API server, as "kubeadm upgrade" does, and waits until the new one is ready. "delay" is its
-// --shutdown-delay-duration. The kubelet kills the new server 2 s after that delay, and not after 30 s: by then, it only serves old watches.
+// ReplaceAPIServer changes the manifest of an API server, as "kubeadm upgrade" does, and waits
+// until the new one is ready. "delay" is its --shutdown-delay-duration. The kubelet kills the new
+// server 2 s after that delay, and not after 30 s: by then, it only serves old watches.
 func ReplaceAPIServer(ctx context.Context, l *lab.Lab, node lab.Host, family netip.Addr, delay time.Duration) error {
 	old, _ := PIDsOn(ctx, l, node, APIServerProcess) // it may have been killed
 	before, err := os.ReadFile(l.NodeFile(node, APIServerManifest))

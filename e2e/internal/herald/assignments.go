@@ -45,8 +45,8 @@ func (a Assignment) Took() time.Duration { return a.Assigned.Sub(a.Exists) }
 
 // WatchAssignments watches the Services of a namespace. The caller must call Stop.
 func WatchAssignments(ctx context.Context, l *lab.Lab, namespace string) (*AssignmentWatch, error) {
-	// The watch uses a separate connection, so that events do not wait for create requests. It uses protobuf, because slow decoding of JSON
-	// would distort the measurement.
+	// The watch uses a separate connection, so that events do not wait for create requests. It uses
+	// protobuf, because slow decoding of JSON would distort the measurement.
 	config := l.RESTConfig()
 	config.ContentType = runtime.ContentTypeProtobuf
 	client, err := kubernetes.NewForConfig(config)
@@ -143,7 +143,8 @@ func (w *AssignmentWatch) assignments() (all []Assignment, err error) {
 	return all, err
 }
 
-// Interruptions returns how often the API server ended the watch. Each time, events can be up to a second late.
+// Interruptions returns how often the API server ended the watch. Each time, events can be up to a
+// second late.
 func (w *AssignmentWatch) Interruptions() int { return max(0, int(w.watches.Load())-1) }
 
 // Stop ends the watch.
@@ -152,8 +153,9 @@ func (w *AssignmentWatch) Stop() {
 	<-w.ended
 }
 
-// CreateServices creates a Service every 100 ms. The Services are named NAME-0, NAME-1 and so on, and get addresses from the given pool.
-// The returned function stops creating Services, and waits until all of them have addresses.
+// CreateServices creates a Service every 100 ms. The Services are named NAME-0, NAME-1 and so on,
+// and get addresses from the given pool. The returned function stops creating Services, and waits
+// until all of them have addresses.
 func CreateServices(ctx context.Context, l *lab.Lab, name, pool string) (stop func() ([]Assignment, error), err error) {
 	watch, err := WatchAssignments(ctx, l, "default")
 	if err != nil {

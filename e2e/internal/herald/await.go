@@ -10,11 +10,12 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// defaultTimeout limits Await if the context has no deadline. Its only purpose is to end tests that hang.
+// defaultTimeout limits Await if the context has no deadline. Its only purpose is to end tests that
+// hang.
 const defaultTimeout = 10 * time.Minute
 
-// Await calls the function check until it succeeds. On timeout, Await returns the last error of that function. The error starts with
-// "wait for", followed by the text in the parameter "what".
+// Await calls the function check until it succeeds. On timeout, Await returns the last error of
+// that function. The error starts with "wait for", followed by the text in the parameter "what".
 func Await(ctx context.Context, what string, check func(context.Context) error) error {
 	if _, limited := ctx.Deadline(); !limited {
 		var cancel context.CancelFunc
@@ -38,7 +39,8 @@ func Await(ctx context.Context, what string, check func(context.Context) error) 
 	}
 }
 
-// AwaitTexts waits up to 90 s until a command prints all texts. A text that begins with "!" must be absent.
+// AwaitTexts waits up to 90 s until a command prints all texts. A text that begins with "!" must be
+// absent.
 func AwaitTexts(ctx context.Context, run func(context.Context) string, texts ...string) error {
 	ctx, cancel := context.WithTimeout(ctx, 90*time.Second)
 	defer cancel()
@@ -53,8 +55,8 @@ func AwaitTexts(ctx context.Context, run func(context.Context) string, texts ...
 	})
 }
 
-// AwaitDenial waits until Herald's webhook denies the creation of an object. The denial must contain the given message. The
-// object is not stored.
+// AwaitDenial waits until Herald's webhook denies the creation of an object. The denial must
+// contain the given message. The object is not stored.
 func AwaitDenial(ctx context.Context, l *lab.Lab, object, message string) error {
 	return Await(ctx, "the webhook to deny the object", func(ctx context.Context) error {
 		create := l.Kubectl(ctx, "create", "--dry-run=server", "--filename", "-")

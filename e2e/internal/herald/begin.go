@@ -9,7 +9,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// Begin returns the context of a test. If the test fails, its output gets the state of the lab and the end of Herald's logs.
+// Begin returns the context of a test. If the test fails, its output gets the state of the lab and
+// the end of Herald's logs.
 func Begin(t testing.TB, l *lab.Lab) context.Context {
 	return BeginWith(t, func(ctx context.Context) {
 		for _, args := range [][]string{
@@ -28,7 +29,8 @@ func Begin(t testing.TB, l *lab.Lab) context.Context {
 	})
 }
 
-// BeginWith returns the context of a test, which ends a test that hangs. It calls explain after the test has failed.
+// BeginWith returns the context of a test, which ends a test that hangs. It calls explain after the
+// test has failed.
 func BeginWith(t testing.TB, explain func(context.Context)) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), defaultTimeout)
 	t.Cleanup(func() {

@@ -10,7 +10,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// Clients run on one host, one client per address. Each client opens a new connection to port 80 every 10 ms.
+// Clients run on one host, one client per address. Each client opens a new connection to port 80
+// every 10 ms.
 type Clients []*probe.Probe
 
 // StartClients starts clients and returns when each address has answered. The caller must call Stop.
@@ -18,8 +19,9 @@ func StartClients(ctx context.Context, l *lab.Lab, from lab.Host, addresses []ne
 	return startClients(ctx, l, from, addresses, false)
 }
 
-// StartSlowClients is like StartClients, but allows each connection 5 s, so that a busy machine causes no failures. A connection that
-// loses a packet still counts as failed. Use it in tests that expect no failed connections.
+// StartSlowClients is like StartClients, but allows each connection 5 s, so that a busy machine
+// causes no failures. A connection that loses a packet still counts as failed. Use it in tests that
+// expect no failed connections.
 func StartSlowClients(ctx context.Context, l *lab.Lab, from lab.Host, addresses []netip.Addr) (Clients, error) {
 	return startClients(ctx, l, from, addresses, true)
 }
@@ -43,7 +45,8 @@ func startClients(ctx context.Context, l *lab.Lab, from lab.Host, addresses []ne
 	return clients, nil
 }
 
-// awaitAnswers waits until each address has accepted a connection. A node may announce a new Service before kube-proxy has rules for the Service.
+// awaitAnswers waits until each address has accepted a connection. A node may announce a new
+// Service before kube-proxy has rules for the Service.
 func awaitAnswers(ctx context.Context, l *lab.Lab, from lab.Host, addresses []netip.Addr) error {
 	for _, a := range addresses {
 		err := Await(ctx, fmt.Sprintf("%s to accept a connection from %s", a, from), func(ctx context.Context) error {
@@ -62,11 +65,12 @@ func awaitAnswers(ctx context.Context, l *lab.Lab, from lab.Host, addresses []ne
 	return nil
 }
 
-// steadyTime is how long all connections must succeed before an outage counts as over. It is longer than the connection timeout of
-// StartClients, because a failure is known only after that timeout.
+// steadyTime is how long all connections must succeed before an outage counts as over. It is longer
+// than the connection timeout of StartClients, because a failure is known only after that timeout.
 const steadyTime = 1500 * time.Millisecond
 
-// AwaitSteady waits until all connections to each address have succeeded for 1.5 s after the given time.
+// AwaitSteady waits until all connections to each address have succeeded for 1.5 s after the given
+// time.
 func (c Clients) AwaitSteady(ctx context.Context, since time.Time) error {
 	return Await(ctx, "connections to succeed again", func(context.Context) error {
 		for _, p := range c {
@@ -96,8 +100,8 @@ func (c Clients) Stop() (reports []probe.Report) {
 	return reports
 }
 
-// Failures stops the clients and returns the failed connections. Connections that were reset because the address moved to
-// another node are not included: Herald moves addresses, not connections.
+// Failures stops the clients and returns the failed connections. Connections that were reset
+// because the address moved to another node are not included: Herald moves addresses, not connections.
 func (c Clients) Failures() (failed []probe.Attempt) {
 	c.Stop()
 	for _, p := range c {
@@ -110,7 +114,8 @@ func (c Clients) Failures() (failed []probe.Attempt) {
 	return failed
 }
 
-// LastFailure stops the clients, and returns how long after the given time the last failed connection began.
+// LastFailure stops the clients, and returns how long after the given time the last failed
+// connection began.
 func (c Clients) LastFailure(since time.Time) (last time.Duration) {
 	c.Stop()
 	for _, p := range c {

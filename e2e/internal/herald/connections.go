@@ -20,7 +20,8 @@ type Connections struct {
 	pause   time.Duration // between two requests
 	stop    context.CancelFunc
 	running sync.WaitGroup
-	// requests is read-locked during each request, so that the method Broken can wait for the running requests.
+	// requests is read-locked during each request, so that the method Broken can wait for the
+	// running requests.
 	requests sync.RWMutex
 
 	mu     sync.Mutex
@@ -32,12 +33,14 @@ type Connections struct {
 // Count says how many connections were opened, and how many of them broke.
 type Count struct{ Opened, Broken int }
 
-// OpenConnections opens the given number of connections to port 80 of each address. Each carries a request every 200 ms. The caller must call Stop.
+// OpenConnections opens the given number of connections to port 80 of each address. Each carries a
+// request every 200 ms. The caller must call Stop.
 func OpenConnections(ctx context.Context, l *lab.Lab, from lab.Host, addresses []netip.Addr, count int) (*Connections, error) {
 	return openConnections(ctx, l, from, addresses, count, 200*time.Millisecond)
 }
 
-// OpenQuietConnections is like OpenConnections, with one request per second. Hundreds of them cost little CPU time.
+// OpenQuietConnections is like OpenConnections, with one request per second. Hundreds of them cost
+// little CPU time.
 func OpenQuietConnections(ctx context.Context, l *lab.Lab, from lab.Host, addresses []netip.Addr, count int) (*Connections, error) {
 	return openConnections(ctx, l, from, addresses, count, time.Second)
 }
@@ -92,8 +95,8 @@ func (c Count) plus(other Count) Count {
 	return Count{c.Opened + other.Opened, c.Broken + other.Broken}
 }
 
-// request sends one HTTP request, and returns the source address that the pod sees. Its timeout is long enough for a busy machine, so that
-// only a broken connection fails.
+// request sends one HTTP request, and returns the source address that the pod sees. Its timeout is
+// long enough for a busy machine, so that only a broken connection fails.
 func request(conn net.Conn, answers *bufio.Reader) (netip.Addr, error) {
 	if err := conn.SetDeadline(time.Now().Add(30 * time.Second)); err != nil {
 		return netip.Addr{}, err
@@ -114,8 +117,9 @@ func request(conn net.Conn, answers *bufio.Reader) (netip.Addr, error) {
 	return source.Addr().Unmap(), err
 }
 
-// Through counts the connections that go through a node, and separately all others. It recognizes the node by the source address that
-// kube-proxy's source NAT sets. This works only if externalTrafficPolicy is Cluster.
+// Through counts the connections that go through a node, and separately all others. It recognizes
+// the node by the source address that kube-proxy's source NAT sets. This works only if
+// externalTrafficPolicy is Cluster.
 func (c *Connections) Through(node lab.Host) (through, others Count) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -129,8 +133,9 @@ func (c *Connections) Through(node lab.Host) (through, others Count) {
 	return through, others
 }
 
-// Broken returns one error for each broken connection. It first waits for the result of the next request on each connection, because a
-// connection whose packets are dropped fails only after a timeout.
+// Broken returns one error for each broken connection. It first waits for the result of the next
+// request on each connection, because a connection whose packets are dropped fails only after a
+// timeout.
 func (c *Connections) Broken() []error {
 	time.Sleep(2 * c.pause)
 	c.requests.Lock()

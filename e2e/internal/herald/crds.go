@@ -7,7 +7,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// AwaitCRD waits until the API server serves a CRD. The argument selects it for kubectl: "crd/NAME" or "--filename=FILE".
+// AwaitCRD waits until the API server serves a CRD. The argument selects it for kubectl: "crd/NAME"
+// or "--filename=FILE".
 func AwaitCRD(ctx context.Context, l *lab.Lab, crd string) error {
 	// A new CRD has "conditions: null" for a moment. kubectl 1.34 then fails instead of waiting.
 	return Await(ctx, crd, func(ctx context.Context) error {

@@ -13,8 +13,9 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// SetEndpoints creates or replaces the endpoints of a Service that has no selector. It gives the endpoints addresses that belong to
-// no pod. Kubernetes deletes the EndpointSlices when the Service is deleted.
+// SetEndpoints creates or replaces the endpoints of a Service that has no selector. It gives the
+// endpoints addresses that belong to no pod. Kubernetes deletes the EndpointSlices when the Service
+// is deleted.
 func SetEndpoints(ctx context.Context, l *lab.Lab, svc *corev1.Service, endpoints ...discoveryv1.Endpoint) error {
 	all := l.Client().DiscoveryV1().EndpointSlices(svc.Namespace)
 	for _, slice := range endpointSlices(svc, endpoints) {
@@ -29,7 +30,8 @@ func SetEndpoints(ctx context.Context, l *lab.Lab, svc *corev1.Service, endpoint
 	return nil
 }
 
-// endpointSlices returns one EndpointSlice for each family of the Service, like the EndpointSlice controller of Kubernetes.
+// endpointSlices returns one EndpointSlice for each family of the Service, like the EndpointSlice
+// controller of Kubernetes.
 func endpointSlices(svc *corev1.Service, endpoints []discoveryv1.Endpoint) (slices []*discoveryv1.EndpointSlice) {
 	port := int32(8080)
 	for _, family := range svc.Spec.IPFamilies {

@@ -7,7 +7,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// FindEvent looks for an event that has this type and reason and contains this message. If none matches, the error lists all events.
+// FindEvent looks for an event that has this type and reason and contains this message. If none
+// matches, the error lists all events.
 func FindEvent(events []corev1.Event, eventType, reason, message string) error {
 	var seen []string
 	for _, e := range events {

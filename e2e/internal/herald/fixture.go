@@ -55,7 +55,8 @@ func (f Fixture) open(ctx context.Context, reuse bool) (*lab.Lab, error) {
 	return cluster, f.SetUp(ctx, cluster)
 }
 
-// RunTestMain is the body of TestMain for tests that require root. It exits with the code that the function run returns.
+// RunTestMain is the body of TestMain for tests that require root. It exits with the code that the
+// function run returns.
 func RunTestMain(run func(context.Context) (code int, err error)) {
 	flag.Parse()
 	if os.Geteuid() != 0 {

@@ -1,5 +1,5 @@
-// Package herald installs Herald in a lab and observes it from outside: through the API server, through ARP and NDP on the
-// LAN, and as a client of Services. The package shares no code with Herald.
+// Package herald installs Herald in a lab and observes it from outside: through the API server,
+// through ARP and NDP on the LAN, and as a client of Services. The package shares no code with Herald.
 package herald
 
 import (
@@ -21,7 +21,8 @@ const Namespace = "metallb-system"
 // Manifest returns the file that installs Herald. root is the root directory of the repository.
 func Manifest(root string) string { return filepath.Join(root, "config", "manifests", "herald.yaml") }
 
-// Install loads Herald's images on all nodes, applies the manifest, and waits until Herald is ready. "make image" builds the images.
+// Install loads Herald's images on all nodes, applies the manifest, and waits until Herald is
+// ready. "make image" builds the images.
 func Install(ctx context.Context, l *lab.Lab, root string) error {
 	if err := LoadImages(ctx, l, root); err != nil {
 		return err
@@ -29,7 +30,8 @@ func Install(ctx context.Context, l *lab.Lab, root string) error {
 	return InstallLight(ctx, l, root)
 }
 
-// InstallLight installs Herald on light nodes. They need no images, but the lab's option Programs must be set (see the function Programs).
+// InstallLight installs Herald on light nodes. They need no images, but the lab's option Programs
+// must be set (see the function Programs).
 func InstallLight(ctx context.Context, l *lab.Lab, root string) error {
 	if err := l.ApplyFile(ctx, Manifest(root)); err != nil {
 		return err
@@ -37,7 +39,8 @@ func InstallLight(ctx context.Context, l *lab.Lab, root string) error {
 	return AwaitReady(ctx, l)
 }
 
-// Programs returns the programs that light nodes run in place of Herald's images. "make build" builds them.
+// Programs returns the programs that light nodes run in place of Herald's images. "make build"
+// builds them.
 func Programs(root string) map[string]string {
 	programs := map[string]string{}
 	for _, name := range []string{"controller", "speaker"} {
@@ -69,7 +72,8 @@ func AwaitReady(ctx context.Context, l *lab.Lab) error {
 	return AwaitRollouts(ctx, l, "deployment/controller", "daemonset/speaker")
 }
 
-// AwaitRollouts waits until the rollouts of workloads in Herald's namespace are complete, and the replaced pods have terminated.
+// AwaitRollouts waits until the rollouts of workloads in Herald's namespace are complete, and the
+// replaced pods have terminated.
 func AwaitRollouts(ctx context.Context, l *lab.Lab, workloads ...string) error {
 	for _, workload := range workloads {
 		if err := l.AwaitRollout(ctx, Namespace, workload); err != nil {
@@ -90,8 +94,8 @@ func AwaitRollouts(ctx context.Context, l *lab.Lab, workloads ...string) error {
 	})
 }
 
-// DeployWeb applies the given manifests, usually pools and advertisements, and starts three web server pods with the label
-// app=web.
+// DeployWeb applies the given manifests, usually pools and advertisements, and starts three web
+// server pods with the label app=web.
 func DeployWeb(ctx context.Context, l *lab.Lab, objects string) error {
 	if err := l.Apply(ctx, objects+"---\n"+manifests.Web); err != nil {
 		return err

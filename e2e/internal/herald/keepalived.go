@@ -9,7 +9,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// KeepalivedForAPI is a configuration for the address of the API server, and takes that address. The rest has the defaults of keepalived.conf(5).
+// KeepalivedForAPI is a configuration for the address of the API server, and takes that address.
+// The rest has the defaults of keepalived.conf(5).
 const KeepalivedForAPI = `
 vrrp_script ready {
 	script "/usr/bin/curl --silent --fail --insecure --noproxy localhost --output /dev/null https://localhost:6443/readyz"
@@ -26,7 +27,8 @@ vrrp_instance api {
 }
 `
 
-// StartKeepalived starts keepalived in the network of a node. Its PIDs are in the files keepalived.pid and vrrp.pid of the node's HostDir.
+// StartKeepalived starts keepalived in the network of a node. Its PIDs are in the files
+// keepalived.pid and vrrp.pid of the node's HostDir.
 func StartKeepalived(ctx context.Context, l *lab.Lab, node lab.Host, config string) error {
 	file := func(name string) string { return filepath.Join(l.HostDir(node), name) }
 	if err := errors.Join(os.MkdirAll(file(""), 0o755), os.WriteFile(file("keepalived.conf"), []byte(config), 0o644)); err != nil {

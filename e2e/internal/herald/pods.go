@@ -84,7 +84,8 @@ func Restarts(ctx context.Context, l *lab.Lab) (int, error) {
 // Kill sends SIGKILL to the process of a pod's first container. The kubelet restarts the container.
 func Kill(ctx context.Context, l *lab.Lab, p *corev1.Pod) error { return Signal(ctx, l, p, "KILL") }
 
-// Signal sends a signal, such as STOP, to the process of a pod's first container, as soon as that process runs.
+// Signal sends a signal, such as STOP, to the process of a pod's first container, as soon as that
+// process runs.
 func Signal(ctx context.Context, l *lab.Lab, p *corev1.Pod, signal string) error {
 	return SignalContainer(ctx, l, p, p.Spec.Containers[0].Name, signal)
 }
@@ -158,8 +159,8 @@ func lightPID(ctx context.Context, l *lab.Lab, p *corev1.Pod, container string) 
 	return pid, nil
 }
 
-// topProcess takes one line of /proc/PID/stat for each process, and returns the PID of a process whose parent is not among them. That is not always
-// the lowest PID, because PIDs wrap around.
+// topProcess takes one line of /proc/PID/stat for each process, and returns the PID of a process
+// whose parent is not among them. That is not always the lowest PID, because PIDs wrap around.
 func topProcess(stats string) string {
 	parents := map[string]string{}
 	for line := range strings.Lines(stats) {
@@ -191,7 +192,8 @@ func ReadContainerProcFile(ctx context.Context, l *lab.Lab, p *corev1.Pod, conta
 
 // Memory is the memory of a process in bytes, from proc_pid_status(5).
 type Memory struct {
-	// Resident (VmRSS) includes the pages of the program's file. All processes of a program share these pages, and the kernel can drop them.
+	// Resident (VmRSS) includes the pages of the program's file. All processes of a program share
+	// these pages, and the kernel can drop them.
 	Resident int
 	// Anonymous (RssAnon) is the part of Resident that holds the heap and the stacks.
 	Anonymous int
@@ -213,9 +215,10 @@ func ReadMemory(ctx context.Context, l *lab.Lab, p *corev1.Pod) (m Memory, err e
 	return m, nil
 }
 
-// Drain cordons a node and evicts the pods with the given label from it. Tests do that before they disconnect the node, to measure only
-// the move of an address. The suite "sequences" leaves the pods on the node. A cordoned node
-// gives up its layer 2 addresses. To let it announce them again, call Uncordon after the evicted pods have been replaced on other nodes.
+// Drain cordons a node and evicts the pods with the given label from it. Tests do that before they
+// disconnect the node, to measure only the move of an address. The suite "sequences" leaves the
+// pods on the node. A cordoned node gives up its layer 2 addresses. To let it announce them again,
+// call Uncordon after the evicted pods have been replaced on other nodes.
 func Drain(ctx context.Context, l *lab.Lab, node lab.Host, label string) error {
 	drain := l.Kubectl(ctx, "drain", string(node), "--pod-selector", label)
 	if output, err := drain.CombinedOutput(); err != nil {
@@ -232,7 +235,8 @@ func Uncordon(ctx context.Context, l *lab.Lab, node lab.Host) error {
 	return nil
 }
 
-// SetBGPDrainTime restarts the speakers with the flag --bgp-drain-time. The returned function restores the previous flags.
+// SetBGPDrainTime restarts the speakers with the flag --bgp-drain-time. The returned function
+// restores the previous flags.
 func SetBGPDrainTime(ctx context.Context, l *lab.Lab, drainTime time.Duration) (restore func(context.Context) error, err error) {
 	patch := func(ctx context.Context, operation string) error {
 		change := `[{"path": "/spec/template/spec/containers/0/args/0", ` + operation + `}]`

@@ -16,7 +16,8 @@ const (
 	// BeforeSignsByFamily is the last release with one set of signs for both IP families, and whose
 	// chart gives its pools an owner.
 	BeforeSignsByFamily = "68cd8a84"
-	// BeforeTypedReports is the last release that reports in conditions, and knows only one address of each IP family for a Service.
+	// BeforeTypedReports is the last release that reports in conditions, and knows only one address
+	// of each IP family for a Service.
 	BeforeTypedReports = "3a6cdd68"
 	// BeforePoolsOfNodes is the last release that knows only pools of ranges.
 	BeforePoolsOfNodes = "197dc21"
@@ -24,7 +25,8 @@ const (
 	FirstRelease = "5ad38e9"
 )
 
-// BuildCommit builds a target of the Makefile in a copy of a commit, and returns the root directory of that copy.
+// BuildCommit builds a target of the Makefile in a copy of a commit, and returns the root directory
+// of that copy.
 func BuildCommit(ctx context.Context, root, commit, target string) (string, error) {
 	dir, err := filepath.Abs(filepath.Join(root, "build", "_commits", commit)) // the go command ignores this directory
 	if err != nil {

@@ -16,8 +16,9 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// Responders returns the hosts that answer ARP requests or neighbour solicitations for an address within a second. Normally
-// only one host answers. The requests come from the client host in the same network as the address. They bypass that host's neighbour cache.
+// Responders returns the hosts that answer ARP requests or neighbour solicitations for an address
+// within a second. Normally only one host answers. The requests come from the client host in the
+// same network as the address. They bypass that host's neighbour cache.
 func Responders(ctx context.Context, l *lab.Lab, address netip.Addr) ([]lab.Host, error) {
 	return ask(ctx, l, address, []string{"-c", "2"}, []string{"-m"})
 }
@@ -52,7 +53,8 @@ func ask(ctx context.Context, l *lab.Lab, address netip.Addr, arping, ndisc6 []s
 
 var macAddress = regexp.MustCompile(`(?i)\b([0-9a-f]{2}:){5}[0-9a-f]{2}\b`)
 
-// isResult reports whether arping or ndisc6 printed a result, which can be "no answer", and not an error message.
+// isResult reports whether arping or ndisc6 printed a result, which can be "no answer", and not an
+// error message.
 func isResult(output string) bool {
 	return macAddress.MatchString(output) || strings.Contains(output, "Received 0 response") || strings.Contains(output, "No response")
 }
@@ -65,8 +67,8 @@ func respondersIn(output string, all []lab.Host) (responders []lab.Host) {
 	return slices.Compact(responders)
 }
 
-// hostWithMAC finds a host by the last byte of its MAC address. In the lab, a host's IPv4 address ends with the same byte. If no host
-// matches, hostWithMAC returns the MAC address itself.
+// hostWithMAC finds a host by the last byte of its MAC address. In the lab, a host's IPv4 address
+// ends with the same byte. If no host matches, hostWithMAC returns the MAC address itself.
 func hostWithMAC(address string, all []lab.Host) lab.Host {
 	mac, err := net.ParseMAC(address)
 	if err != nil {
@@ -80,11 +82,13 @@ func hostWithMAC(address string, all []lab.Host) lab.Host {
 	return lab.Host(address)
 }
 
-// AwaitOwner waits until exactly one host answers for an address, and the filter "wanted" accepts that host. AwaitOwner returns the host.
+// AwaitOwner waits until exactly one host answers for an address, and the filter "wanted" accepts
+// that host. AwaitOwner returns the host.
 func AwaitOwner(ctx context.Context, l *lab.Lab, address netip.Addr, wanted func(lab.Host) bool) (lab.Host, error) {
 	var hosts []lab.Host
 	err := Await(ctx, fmt.Sprintf("one owner of %s", address), func(ctx context.Context) (err error) {
-		// Responders always takes a second, so try firstResponder first: it fails quickly if the previous owner still answers.
+		// Responders always takes a second, so try firstResponder first: it fails quickly if the
+		// previous owner still answers.
 		for _, find := range []func(context.Context, *lab.Lab, netip.Addr) ([]lab.Host, error){firstResponder, Responders} {
 			hosts, err = find(ctx, l, address)
 			if err == nil && (len(hosts) != 1 || !wanted(hosts[0])) {
@@ -137,7 +141,8 @@ func NextAddressOf(winner lab.Host, after netip.Addr, nodes []lab.Host) netip.Ad
 	return address
 }
 
-// Ranking returns the nodes in election order for an address, the winner first. Like MetalLB, it sorts by the SHA-256 of node#address.
+// Ranking returns the nodes in election order for an address, the winner first. Like MetalLB, it
+// sorts by the SHA-256 of node#address.
 func Ranking(address netip.Addr, nodes []lab.Host) []lab.Host {
 	sum := func(h lab.Host) []byte { s := sha256.Sum256([]byte(string(h) + "#" + address.String())); return s[:] }
 	return slices.SortedFunc(slices.Values(nodes), func(a, b lab.Host) int { return bytes.Compare(sum(a), sum(b)) })

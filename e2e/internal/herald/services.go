@@ -15,8 +15,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// WebService returns a Service of type LoadBalancer in the namespace "default". Its port 80 leads to the pods with the label app=web.
-// If addresses are given, the Service requests them.
+// WebService returns a Service of type LoadBalancer in the namespace "default". Its port 80 leads
+// to the pods with the label app=web. If addresses are given, the Service requests them.
 func WebService(name string, addresses ...netip.Addr) *corev1.Service {
 	svc := &corev1.Service{
 		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: "default", Annotations: map[string]string{}},
@@ -65,9 +65,10 @@ func AwaitAddresses(ctx context.Context, l *lab.Lab, namespace, name string, cou
 	return addresses, err
 }
 
-// CreateBulkServices creates many IPv4 Services, each with an endpoint on the first node, and returns their addresses. The
-// Services are announced, but no pod answers. They have no node ports, because the node port range is too small. A label makes
-// kube-proxy ignore the Services, because writing their rules would disturb measurements.
+// CreateBulkServices creates many IPv4 Services, each with an endpoint on the first node, and
+// returns their addresses. The Services are announced, but no pod answers. They have no node ports,
+// because the node port range is too small. A label makes kube-proxy ignore the Services, because
+// writing their rules would disturb measurements.
 func CreateBulkServices(ctx context.Context, l *lab.Lab, namespace string, count int) (addresses []netip.Addr, err error) {
 	var creates errgroup.Group
 	creates.SetLimit(8)

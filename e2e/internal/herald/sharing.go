@@ -10,14 +10,16 @@ import (
 // SharingAnnotation contains the sharing key of a Service.
 const SharingAnnotation = "metallb.io/allow-shared-ip"
 
-// MayShare reports whether two Services may have the same address. They need the same sharing key and different ports.
-// If either has externalTrafficPolicy Local, both must have this policy and select the same pods.
+// MayShare reports whether two Services may have the same address. They need the same sharing key
+// and different ports. If either has externalTrafficPolicy Local, both must have this policy and
+// select the same pods.
 func MayShare(a, b *corev1.Service) bool {
 	key := a.Annotations[SharingAnnotation]
 	return key != "" && key == b.Annotations[SharingAnnotation] && localPods(a) == localPods(b) && !portsOverlap(a.Spec.Ports, b.Spec.Ports)
 }
 
-// localPods returns the pod selector of a Service with externalTrafficPolicy Local, and "" for other Services.
+// localPods returns the pod selector of a Service with externalTrafficPolicy Local, and "" for
+// other Services.
 func localPods(svc *corev1.Service) string {
 	if svc.Spec.ExternalTrafficPolicy != corev1.ServiceExternalTrafficPolicyLocal {
 		return ""

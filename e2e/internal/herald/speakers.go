@@ -42,8 +42,8 @@ func AwaitSpeakerMetric(ctx context.Context, l *lab.Lab, node lab.Host, series s
 	})
 }
 
-// AwaitGossip waits until the speaker on each of the nodes runs, and has at least as many members in gossip. Unlike the status of a pod,
-// that cannot be left over from before a fault.
+// AwaitGossip waits until the speaker on each of the nodes runs, and has at least as many members
+// in gossip. Unlike the status of a pod, that cannot be left over from before a fault.
 func AwaitGossip(ctx context.Context, l *lab.Lab, nodes ...lab.Host) error {
 	isComplete := func(members float64) bool { return int(members) >= len(nodes) }
 	for _, node := range nodes {

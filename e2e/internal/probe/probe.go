@@ -1,5 +1,6 @@
-// Package probe measures outages as a client sees them. It opens connections at a steady pace, with a short timeout and
-// without waiting for earlier connections, and reports for how long connections failed.
+// Package probe measures outages as a client sees them. It opens connections at a steady pace, with
+// a short timeout and without waiting for earlier connections, and reports for how long connections
+// failed.
 package probe
 
 import (
@@ -29,8 +30,8 @@ type Options struct {
 	Path    string        // request this path over HTTP instead of only connecting
 	Every   time.Duration // time between attempts; default: 10 ms
 	Timeout time.Duration // of one attempt; default: 250 ms, well below TCP's retransmission after 1 s
-	// AllowSlow is for tests in which no connection may fail, even on a busy machine. Connections may then take five seconds, but fail if
-	// the kernel had to retransmit a packet.
+	// AllowSlow is for tests in which no connection may fail, even on a busy machine. Connections
+	// may then take five seconds, but fail if the kernel had to retransmit a packet.
 	AllowSlow bool
 }
 
@@ -110,7 +111,8 @@ func (o Options) try() (string, error) {
 	return get(conn, o.Path, o.Address.String())
 }
 
-// checkNoneLost returns an error if the kernel has retransmitted a packet, as it does after a second without an answer (RFC 6298, section 2).
+// checkNoneLost returns an error if the kernel has retransmitted a packet, as it does after a
+// second without an answer (RFC 6298, section 2).
 func checkNoneLost(conn net.Conn) error {
 	socket, err := conn.(syscall.Conn).SyscallConn()
 	if err != nil {

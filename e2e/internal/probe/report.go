@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// Reset reports whether the connection was reset. That happens when another node takes over between the first and the third
-// packet of the TCP handshake: the new node does not know the connection.
+// Reset reports whether the connection was reset. That happens when another node takes over between
+// the first and the third packet of the TCP handshake: the new node does not know the connection.
 func (a Attempt) Reset() bool { return errors.Is(a.Err, syscall.ECONNRESET) }
 
 // Report summarizes attempts.
@@ -17,11 +17,11 @@ type Report struct {
 	Attempts int
 	Failed   int
 	Reset    int // see Attempt.Reset; these do not count as failed
-	// Outage is the time from the start of the first failed attempt to the start of the first successful attempt after the last
-	// failure. It is zero if no attempt failed.
+	// Outage is the time from the start of the first failed attempt to the start of the first
+	// successful attempt after the last failure. It is zero if no attempt failed.
 	Outage time.Duration
-	// Over reports whether the outage has ended. It is false if no attempt succeeded after the last failure. Outage then ends with the
-	// last failed attempt.
+	// Over reports whether the outage has ended. It is false if no attempt succeeded after the last
+	// failure. Outage then ends with the last failed attempt.
 	Over bool
 	// First is the start of the first failed attempt.
 	First time.Time
@@ -34,8 +34,8 @@ func (p *Probe) ReportSince(t time.Time) Report {
 	return Summarize(slices.DeleteFunc(slices.Clone(p.Attempts()), func(a Attempt) bool { return a.Start.Add(a.Took).Before(t) }))
 }
 
-// Summarize returns a report of the attempts. The attempts must be sorted by start time. Successes between failures do not end an
-// outage, since the service was not usable.
+// Summarize returns a report of the attempts. The attempts must be sorted by start time. Successes
+// between failures do not end an outage, since the service was not usable.
 func Summarize(attempts []Attempt) Report {
 	r := Report{Attempts: len(attempts), Over: true}
 	for _, a := range attempts {

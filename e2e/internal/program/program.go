@@ -11,8 +11,8 @@ import (
 	"syscall"
 )
 
-// Main is the main function of a program that requires root. It cancels the context on SIGINT and SIGTERM. If the function run fails,
-// Main prints the error and exits with status 1.
+// Main is the main function of a program that requires root. It cancels the context on SIGINT and
+// SIGTERM. If the function run fails, Main prints the error and exits with status 1.
 func Main(run func(context.Context) error) {
 	if err := runUntilSignal(run); err != nil {
 		fmt.Fprintf(os.Stderr, "%s: %v\n", filepath.Base(os.Args[0]), err)

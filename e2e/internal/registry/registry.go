@@ -1,4 +1,5 @@
-// Package registry runs Debian's docker-registry on the LAN of a lab, with TLS and a password. A second port serves the same content to anybody.
+// Package registry runs Debian's docker-registry on the LAN of a lab, with TLS and a password. A
+// second port serves the same content to anybody.
 package registry
 
 import (
@@ -30,7 +31,8 @@ const host = lab.Control
 // Address is the host and the port of the registry.
 var Address = netip.AddrPortFrom(lab.AddressesOf(host).V4, 5000).String()
 
-// PublicAddress serves the same content without a password, like the public packages of a hosted registry. It accepts no push.
+// PublicAddress serves the same content without a password, like the public packages of a hosted
+// registry. It accepts no push.
 var PublicAddress = netip.AddrPortFrom(lab.AddressesOf(host).V4, 5001).String()
 
 // Auth is the user and the password, encoded for HTTP and for Docker's config.json.
@@ -47,7 +49,8 @@ storage: {filesystem: {rootdirectory: %[1]s/data}, maintenance: {readonly: {enab
 http: {addr: "%[2]s", tls: {certificate: %[1]s/tls.crt, key: %[1]s/tls.key}}
 `
 
-// Start starts an empty registry. It runs until the lab is taken down. root is the root directory of the repository.
+// Start starts an empty registry. It runs until the lab is taken down. root is the root directory
+// of the repository.
 func Start(ctx context.Context, l *lab.Lab, root string) error {
 	if output, err := exec.CommandContext(ctx, filepath.Join(root, "tools", "setup.sh"), "docker-registry:docker-registry").CombinedOutput(); err != nil {
 		return fmt.Errorf("install the registry: %w: %s", err, output)
@@ -87,7 +90,8 @@ func dir(l *lab.Lab) string { return filepath.Join(l.HostDir(host), "registry") 
 // CAFile returns the file with the certificate that clients must trust.
 func CAFile(l *lab.Lab) string { return filepath.Join(dir(l), "tls.crt") }
 
-// ConfigureNodes makes containerd trust the registry, and gives containerd the password if loggedIn is true.
+// ConfigureNodes makes containerd trust the registry, and gives containerd the password if loggedIn
+// is true.
 func ConfigureNodes(ctx context.Context, l *lab.Lab, loggedIn bool) error {
 	hosts := fmt.Sprintf("[host.'https://%s']\nca = 'ca.crt'\n", Address)
 	if loggedIn {
@@ -96,7 +100,8 @@ func ConfigureNodes(ctx context.Context, l *lab.Lab, loggedIn bool) error {
 	return writeHosts(ctx, l, Address, hosts)
 }
 
-// StandInFor makes containerd pull the images of another registry only from PublicAddress, without credentials.
+// StandInFor makes containerd pull the images of another registry only from PublicAddress, without
+// credentials.
 func StandInFor(ctx context.Context, l *lab.Lab, name string) error {
 	return writeHosts(ctx, l, name, fmt.Sprintf("server = 'https://%[1]s'\n[host.'https://%[1]s']\nca = 'ca.crt'\n", PublicAddress))
 }

@@ -82,7 +82,8 @@ func (w *World) moves(ctx context.Context) (Result, error) {
 		w.drain(ctx, second), w.drain(ctx, first), awaitStatus(third), sleep(time.Second), func() error { return w.restartInTurn(ctx) })
 }
 
-// pods starts a Deployment with a pod on each node. A deleted pod serves for the given number of seconds, as Kubernetes recommends.
+// pods starts a Deployment with a pod on each node. A deleted pod serves for the given number of
+// seconds, as Kubernetes recommends.
 func pods(seconds int) func(*World, context.Context) (func(context.Context) error, error) {
 	return func(w *World, ctx context.Context) (func(context.Context) error, error) {
 		lifecycle := "{}"

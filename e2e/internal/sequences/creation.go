@@ -13,7 +13,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// newService measures the time from the request that creates a Service to the first answer for its address.
+// newService measures the time from the request that creates a Service to the first answer for its
+// address.
 func (w *World) newService(ctx context.Context) (r Result, err error) {
 	time.Sleep(settleTime)
 	w.names++

@@ -25,7 +25,8 @@ metadata: {name: lan, namespace: metallb-system}
 spec: {ipAddressPools: [lan]}
 `
 
-// withBGP starts FRR with BFD, and adds the pool "routed". The router also gets routes to the pool "lan".
+// withBGP starts FRR with BFD, and adds the pool "routed". The router also gets routes to the pool
+// "lan".
 func (w *World) withBGP(ctx context.Context) (func(context.Context) error, error) {
 	frr := router.NewFRR(w.Lab, lab.Router)
 	neighbour := router.Neighbour{ASN: 64512, DualStack: true, BFD: &router.BFD{Interval: 100 * time.Millisecond}}
@@ -99,8 +100,9 @@ func sameNode(svc *corev1.Service) {
 	svc.Spec.TrafficDistribution = new(corev1.ServiceTrafficDistributionPreferSameNode)
 }
 
-// nodeDies cuts the power of a node with its pods. A client on the LAN uses layer 2, and one behind the router uses BGP. There is only one
-// Service: kube-proxy changes its rules at most once a second, so other Services could take a second longer.
+// nodeDies cuts the power of a node with its pods. A client on the LAN uses layer 2, and one behind
+// the router uses BGP. There is only one Service: kube-proxy changes its rules at most once a
+// second, so other Services could take a second longer.
 func nodeDies(choose victim, change func(*corev1.Service)) func(*World, context.Context) (Result, error) {
 	return func(w *World, ctx context.Context) (r Result, err error) {
 		s, err := w.services(ctx, lab.LAN, 1, change)
@@ -118,7 +120,8 @@ func nodeDies(choose victim, change func(*corev1.Service)) func(*World, context.
 	}
 }
 
-// podsLimit is how long lastFailures waits for the end of the failures. Kubernetes alone needs 30 s or more.
+// podsLimit is how long lastFailures waits for the end of the failures. Kubernetes alone needs 30 s
+// or more.
 const podsLimit = 25 * time.Second
 
 // lastFailures measures the time from a fault to the last failed connection.
@@ -243,7 +246,8 @@ func (w *World) dropNothing(ctx context.Context) error {
 	return w.eachNode(func(node lab.Host) error { return w.shell(ctx, node, "nft delete table inet sequence") })
 }
 
-// The ports of a switch fail together. Tests cannot do that, so a node that is cut off first does look dead for a moment. The API server goes first.
+// The ports of a switch fail together. Tests cannot do that, so a node that is cut off first does
+// look dead for a moment. The API server goes first.
 func (w *World) failSwitch(ctx context.Context) error {
 	return errors.Join(w.Isolate(ctx, lab.LAN, lab.Control), w.eachNode(func(node lab.Host) error { return w.Unplug(ctx, lab.LAN, node) }))
 }

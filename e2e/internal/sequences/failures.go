@@ -47,7 +47,8 @@ func (w *World) cableAmongThousand(ctx context.Context) (Result, error) {
 	return w.cable(ctx)
 }
 
-// checkBulkConditions checks that the condition of each of these Services names its first-ranked node. That is the last write after a change.
+// checkBulkConditions checks that the condition of each of these Services names its first-ranked
+// node. That is the last write after a change.
 func (w *World) checkBulkConditions(ctx context.Context) error {
 	time.Sleep(time.Second) // the list is expensive
 	services, err := w.Client().CoreV1().Services("bulk").List(ctx, metav1.ListOptions{})
@@ -96,7 +97,8 @@ func (w *World) newMAC(ctx context.Context) (Result, error) {
 	return w.outage(ctx, s, w.fail(ctx, owner, announced(setMAC(6)), announced(setMAC(2))), w.restartSpeaker(ctx, owner), sleep(settleTime))
 }
 
-// plainLinks removes the addresses of the second network from all nodes. They keep a route to its clients.
+// plainLinks removes the addresses of the second network from all nodes. They keep a route to its
+// clients.
 func plainLinks(ipv6 bool) func(*World, context.Context) (func(context.Context) error, error) {
 	return func(w *World, ctx context.Context) (func(context.Context) error, error) {
 		network := lab.LAN2.AddressesOf(lab.Client).V4

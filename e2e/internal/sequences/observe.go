@@ -13,8 +13,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// darkLimit is how long a sequence waits for the end of an outage. It is shorter than the periodic refresh, which would end some. With a
-// stacked control plane, Kubernetes itself can need much longer.
+// darkLimit is how long a sequence waits for the end of an outage. It is shorter than the periodic
+// refresh, which would end some. With a stacked control plane, Kubernetes itself can need much longer.
 func (w *World) darkLimit() time.Duration {
 	if w.Stacked() {
 		return 90 * time.Second
@@ -22,7 +22,8 @@ func (w *World) darkLimit() time.Duration {
 	return 10 * time.Second
 }
 
-// outage lets both clients open a connection every 10 ms, runs the steps of "before", and measures the outage that the fault causes.
+// outage lets both clients open a connection every 10 ms, runs the steps of "before", and measures
+// the outage that the fault causes.
 func (w *World) outage(ctx context.Context, s service, fault func() error, before ...func() error) (r Result, err error) {
 	from := []lab.Host{lab.Client, lab.Router}
 	if lab.NetworkOf(s.addresses[0]) != lab.LAN {
@@ -60,7 +61,8 @@ func (w *World) outage(ctx context.Context, s service, fault func() error, befor
 // openConnections is the number of connections that stay open in total.
 const openConnections = 100
 
-// disturbance runs steps that should disturb nobody. The router keeps connections open, and both clients open new ones.
+// disturbance runs steps that should disturb nobody. The router keeps connections open, and both
+// clients open new ones.
 func (w *World) disturbance(ctx context.Context, s service, all ...func() error) (r Result, err error) {
 	open, err := herald.OpenConnections(ctx, w.Lab, lab.Router, s.addresses, (openConnections-1)/len(s.addresses)+1)
 	if err != nil {
@@ -86,7 +88,8 @@ func (w *World) disturbance(ctx context.Context, s service, all ...func() error)
 	return r, nil
 }
 
-// watchAnswers is like disturbance. In addition, the second router asks for each address ten times a second.
+// watchAnswers is like disturbance. In addition, the second router asks for each address ten times
+// a second.
 func (w *World) watchAnswers(ctx context.Context, s service, all ...func() error) (Result, error) {
 	watching, stop := context.WithCancel(ctx)
 	defer stop()

@@ -1,7 +1,9 @@
-// Package sequences has everyday sequences of faults and changes. Each returns what the clients have seen. The suite
-// e2e/tests/sequences checks the results, and e2e/cmd/bench measures some of them.
+// Package sequences has everyday sequences of faults and changes. Each returns what the clients
+// have seen. The suite e2e/tests/sequences checks the results, and e2e/cmd/bench measures some of
+// them.
 //
-// There are two clients. The host "client" has default settings. The host "router" keeps its ARP cache for hours, as many routers do.
+// There are two clients. The host "client" has default settings. The host "router" keeps its ARP
+// cache for hours, as many routers do.
 package sequences
 
 import (
@@ -21,11 +23,14 @@ type Sequence struct {
 type Result struct {
 	// Outage is the longest time for which a client could not connect. It is at most darkLimit.
 	Outage time.Duration
-	// Failed counts the new connections that failed, Reset those that were reset at a takeover, and Broken the open connections that broke.
+	// Failed counts the new connections that failed, Reset those that were reset at a takeover, and
+	// Broken the open connections that broke.
 	Failed, Reset, Broken int
-	// Moved counts the addresses that were answered with another MAC address, and Unanswered those without any answer for a second.
+	// Moved counts the addresses that were answered with another MAC address, and Unanswered those
+	// without any answer for a second.
 	Moved, Unanswered int
-	// LastFailure is the time from a power cut to the last failed connection over layer 2, and LastFailureBGP the same over BGP.
+	// LastFailure is the time from a power cut to the last failed connection over layer 2, and
+	// LastFailureBGP the same over BGP.
 	LastFailure, LastFailureBGP time.Duration
 	// Took is the time for which new Services have waited.
 	Took time.Duration
@@ -33,7 +38,8 @@ type Result struct {
 	Marked int
 }
 
-// All lists the sequences. Those that measure a failover come first, because speakers are patient for a while after a false alarm.
+// All lists the sequences. Those that measure a failover come first, because speakers are patient
+// for a while after a false alarm.
 var All = []Sequence{
 	{"cable", "the owner's cable is pulled", nil, (*World).cable},
 	{"power", "the owner loses power", nil, (*World).power},

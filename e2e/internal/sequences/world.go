@@ -125,7 +125,8 @@ type service struct {
 	ranking   []lab.Host
 }
 
-// services creates Services with consecutive addresses, and waits until their owners answer. "ranking" belongs to the first.
+// services creates Services with consecutive addresses, and waits until their owners answer.
+// "ranking" belongs to the first.
 func (w *World) services(ctx context.Context, network lab.Network, count int, change func(*corev1.Service)) (s service, err error) {
 	address := network.AddressesOf(lab.Client).V4.As4()
 	for range count {
@@ -221,8 +222,8 @@ func (w *World) awaitPods(ctx context.Context) error {
 	})
 }
 
-// awaitNodes waits until the speakers of the running nodes have found each other, and the pods are ready. Gossip comes first: the pods of a node
-// that boots may still have their old status.
+// awaitNodes waits until the speakers of the running nodes have found each other, and the pods are
+// ready. Gossip comes first: the pods of a node that boots may still have their old status.
 func (w *World) awaitNodes(ctx context.Context) func() error {
 	return func() error {
 		if err := herald.AwaitGossip(ctx, w.Lab, w.nodes...); err != nil {
@@ -232,15 +233,18 @@ func (w *World) awaitNodes(ctx context.Context) func() error {
 	}
 }
 
-// AwaitCalm waits until Herald is whole again, and then for the time in which a false alarm would have its effect.
+// AwaitCalm waits until Herald is whole again, and then for the time in which a false alarm would
+// have its effect.
 func (w *World) AwaitCalm(ctx context.Context) error {
 	return steps(w.awaitNodes(ctx), func() error { return herald.AwaitReady(ctx, w.Lab) }, sleep(2*settleTime))
 }
 
-// settleTime is a time without changes. It separates the steps of a sequence, and lets a measurement begin on a machine at rest.
+// settleTime is a time without changes. It separates the steps of a sequence, and lets a
+// measurement begin on a machine at rest.
 const settleTime = 2 * time.Second
 
-// fail injects a fault into a node. At the end of the run, it repairs the fault, and waits until the node is back.
+// fail injects a fault into a node. At the end of the run, it repairs the fault, and waits until
+// the node is back.
 func (w *World) fail(ctx context.Context, node lab.Host, fault, repair func(context.Context, lab.Host) error) func() error {
 	return func() error {
 		w.later(func(ctx context.Context) error {

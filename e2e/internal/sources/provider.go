@@ -23,8 +23,9 @@ func In(prefix netip.Prefix, a netip.Addr) netip.Addr {
 	return netip.AddrFrom16(bytes)
 }
 
-// AcceptAdvertisements lets the nodes take addresses from router advertisements. It also turns on duplicate address detection, which is the
-// default outside the lab, and delays each new address by one to two seconds.
+// AcceptAdvertisements lets the nodes take addresses from router advertisements. It also turns on
+// duplicate address detection, which is the default outside the lab, and delays each new address by
+// one to two seconds.
 func AcceptAdvertisements(ctx context.Context, l *lab.Lab) (err error) {
 	for _, node := range l.NodeNames() {
 		_, failure := l.Exec(ctx, node, "sysctl", "-w", "net.ipv6.conf.eth0.accept_ra=2", "net.ipv6.conf.eth0.accept_dad=1")
@@ -33,8 +34,8 @@ func AcceptAdvertisements(ctx context.Context, l *lab.Lab) (err error) {
 	return err
 }
 
-// Advertise starts radvd on a router, or starts it again. It advertises one prefix as preferred, unless that is invalid, and the others as
-// deprecated (RFC 7084, requirement L-13).
+// Advertise starts radvd on a router, or starts it again. It advertises one prefix as preferred,
+// unless that is invalid, and the others as deprecated (RFC 7084, requirement L-13).
 func Advertise(ctx context.Context, l *lab.Lab, router lab.Host, preferred netip.Prefix, deprecated ...netip.Prefix) error {
 	var config strings.Builder
 	config.WriteString("interface eth0 {\nAdvSendAdvert on;\nAdvDefaultLifetime 0;\n")

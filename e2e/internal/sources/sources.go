@@ -30,7 +30,8 @@ const (
 
 var manifest = regexp.MustCompile("(?ms)^```yaml \\{tested=\"e2e/tests/sources\"\\}\n(.*?)^```$")
 
-// Manifests returns the manifests that a page of the documentation marks as tested by e2e/tests/sources. root is the root directory of the repository.
+// Manifests returns the manifests that a page of the documentation marks as tested by
+// e2e/tests/sources. root is the root directory of the repository.
 func Manifests(root, page string) (all string, err error) {
 	text, err := os.ReadFile(filepath.Join(root, "website", "content", "docs", page))
 	if err != nil {
@@ -52,7 +53,8 @@ func Service(name string, port int32) *corev1.Service {
 	return svc
 }
 
-// CreateMany creates Services that are named many-0, many-1 and so on. Each has the port that the function returns for its number.
+// CreateMany creates Services that are named many-0, many-1 and so on. Each has the port that the
+// function returns for its number.
 func CreateMany(ctx context.Context, l *lab.Lab, count int, port func(n int32) int32) error {
 	var creates errgroup.Group
 	creates.SetLimit(4)
@@ -65,8 +67,8 @@ func CreateMany(ctx context.Context, l *lab.Lab, count int, port func(n int32) i
 	return creates.Wait()
 }
 
-// AwaitAll waits until a function accepts the addresses of each Service of type LoadBalancer. It watches them, because frequent lists would slow
-// down the API server.
+// AwaitAll waits until a function accepts the addresses of each Service of type LoadBalancer. It
+// watches them, because frequent lists would slow down the API server.
 func AwaitAll(ctx context.Context, l *lab.Lab, what string, accept func(name string, addresses []netip.Addr) bool) (all map[string][]netip.Addr, err error) {
 	services := l.Client().CoreV1().Services("default")
 	list, err := services.List(ctx, metav1.ListOptions{})
@@ -103,7 +105,8 @@ func AwaitAll(ctx context.Context, l *lab.Lab, what string, accept func(name str
 	return all, nil
 }
 
-// AwaitAnswers waits until each address has accepted a connection from the client. It tries each of them about every 250 ms.
+// AwaitAnswers waits until each address has accepted a connection from the client. It tries each of
+// them about every 250 ms.
 func AwaitAnswers(ctx context.Context, l *lab.Lab, port uint16, addresses []netip.Addr) error {
 	var all errgroup.Group
 	for a := range slices.Values(addresses) {

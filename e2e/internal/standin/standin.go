@@ -44,8 +44,9 @@ func Programs(ctx context.Context, root string) (map[string]string, error) {
 // gitOpsAnnotation matches the lines that protect Herald's CRDs from Argo CD and Flux.
 var gitOpsAnnotation = regexp.MustCompile(`(?m)^ +\S+\.(argoproj|fluxcd)\.io/.*\n`)
 
-// CRDs returns the CRDs of the stand-in. They are Herald's CRDs, without the kind that MetalLB lacks, without the fields for reports and
-// probes, and with MetalLB's settings for the conversion webhook.
+// CRDs returns the CRDs of the stand-in. They are Herald's CRDs, without the kind that MetalLB
+// lacks, without the fields for reports and probes, and with MetalLB's settings for the conversion
+// webhook.
 func CRDs(ctx context.Context, l *lab.Lab, root string) (string, error) {
 	crds, err := l.Kubectl(ctx, "kustomize", root+"/config/crd").Output()
 	if err != nil {
@@ -90,8 +91,8 @@ func Assign(ctx context.Context, l *lab.Lab, service, address string) error {
 	return patchAsMetalLB(ctx, l, "service/"+service, "--subresource=status", "--type=merge", "--patch", status)
 }
 
-// WriteCABundles writes the CA certificate for MetalLB's webhooks, as MetalLB's controller does. The field manager differs from the manifest's, so
-// server-side apply does not remove the caBundle.
+// WriteCABundles writes the CA certificate for MetalLB's webhooks, as MetalLB's controller does.
+// The field manager differs from the manifest's, so server-side apply does not remove the caBundle.
 func WriteCABundles(ctx context.Context, l *lab.Lab) error {
 	ca := base64.StdEncoding.EncodeToString(l.RESTConfig().CAData)
 	if ca == "" {

@@ -8,8 +8,8 @@ import (
 	"unicode/utf8"
 )
 
-// Table has a heading and rows with the same number of cells. The first column is for names and is left-aligned.
-// All other columns are for numbers and are right-aligned.
+// Table has a heading and rows with the same number of cells. The first column is for names and is
+// left-aligned. All other columns are for numbers and are right-aligned.
 type Table struct {
 	Heading []string
 	Rows    [][]string

@@ -1,4 +1,5 @@
-// Package workstation is the machine of a user who installs Herald from a clone: the host "client" of a lab.
+// Package workstation is the machine of a user who installs Herald from a clone: the host "client"
+// of a lab.
 package workstation
 
 import (
@@ -23,8 +24,9 @@ type Workstation struct {
 	lab   *lab.Lab
 }
 
-// prepare commits the files of the working tree to a new repository, so that tests cover uncommitted changes, and clones that repository.
-// It also downloads the Go modules, because a lab cannot reach a module proxy.
+// prepare commits the files of the working tree to a new repository, so that tests cover
+// uncommitted changes, and clones that repository. It also downloads the Go modules, because a lab
+// cannot reach a module proxy.
 const prepare = `
 go list -deps ./controller ./speaker ./cmd/... >/dev/null
 go list -C tools -deps ./deploy >/dev/null
@@ -58,8 +60,9 @@ func New(ctx context.Context, l *lab.Lab, root string) (*Workstation, error) {
 // Origin returns the directory of the repository from which the clone was made.
 func (w *Workstation) Origin() string { return filepath.Join(w.home, "origin") }
 
-// Run runs shell commands in the clone, and returns all their output. It replaces the registry of the documentation by that of the lab.
-// The commands run as user 1000 without capabilities. That user is mapped to the caller, so that both share Go's caches.
+// Run runs shell commands in the clone, and returns all their output. It replaces the registry of
+// the documentation by that of the lab. The commands run as user 1000 without capabilities. That
+// user is mapped to the caller, so that both share Go's caches.
 func (w *Workstation) Run(ctx context.Context, commands string) (string, error) {
 	return w.run(ctx, commands, "unshare", "--user", "--map-user=1000", "--map-group=1000")
 }

@@ -1,5 +1,6 @@
-// Package binaries gets the programs that the lab runs, and keeps them in the user's cache directory. It takes prebuilt programs from
-// Debian and conda-forge, and otherwise compiles the Go modules below e2e/lab/bin. It also installs the Debian packages that the lab needs.
+// Package binaries gets the programs that the lab runs, and keeps them in the user's cache
+// directory. It takes prebuilt programs from Debian and conda-forge, and otherwise compiles the Go
+// modules below e2e/lab/bin. It also installs the Debian packages that the lab needs.
 package binaries
 
 import (
@@ -28,7 +29,8 @@ type Set struct {
 	source string // directory of the module e2e
 }
 
-// LookPath returns the path of a program. It returns the name itself if the set does not contain the program.
+// LookPath returns the path of a program. It returns the name itself if the set does not contain
+// the program.
 func (s Set) LookPath(program string) string {
 	for _, dir := range s.Path {
 		if file := filepath.Join(dir, program); exists(file) {
@@ -47,8 +49,8 @@ func (s Set) Version(ctx context.Context) (string, error) {
 	return strings.TrimSpace(strings.TrimPrefix(string(output), "Kubernetes ")), nil
 }
 
-// Ensure gets all programs that are not in the cache. It calls printf to announce slow steps. kubernetes is one of Versions, or empty
-// for the version that is quickest to get.
+// Ensure gets all programs that are not in the cache. It calls printf to announce slow steps.
+// kubernetes is one of Versions, or empty for the version that is quickest to get.
 func Ensure(ctx context.Context, kubernetes string, printf func(format string, args ...any)) (Set, error) {
 	cache, err := cacheDir()
 	if err != nil {
@@ -85,7 +87,8 @@ func Ensure(ctx context.Context, kubernetes string, printf func(format string, a
 	return set, errors.Join(os.MkdirAll(lightKubelet, 0o755), set.ensureImages(ctx, printf))
 }
 
-// EnsureLightKubelet builds the kubelet of light nodes. It runs go build each time, because that kubelet's source changes often.
+// EnsureLightKubelet builds the kubelet of light nodes. It runs go build each time, because that
+// kubelet's source changes often.
 func (s Set) EnsureLightKubelet(ctx context.Context) error {
 	file := filepath.Join(s.Cache, "light-kubelet", "light-kubelet")
 	if err := goCommand(ctx, s.source, nil, "build", "-trimpath", "-ldflags", "-s -w", "-o", file, "./cmd/light-kubelet"); err != nil {
@@ -94,7 +97,8 @@ func (s Set) EnsureLightKubelet(ctx context.Context) error {
 	return nil
 }
 
-// cacheDir creates and returns ~/.cache/herald-lab, or its equivalent according to the XDG Base Directory Specification.
+// cacheDir creates and returns ~/.cache/herald-lab, or its equivalent according to the XDG Base
+// Directory Specification.
 func cacheDir() (string, error) {
 	base, err := os.UserCacheDir()
 	if err != nil {
@@ -113,8 +117,8 @@ func RemoveCache() error {
 	return os.RemoveAll(cache)
 }
 
-// sourceDir returns the directory of the module e2e. It searches upwards from the working directory, then from the directory
-// of this program.
+// sourceDir returns the directory of the module e2e. It searches upwards from the working
+// directory, then from the directory of this program.
 func sourceDir() (string, error) {
 	var starts []string
 	if dir, err := os.Getwd(); err == nil {
@@ -138,7 +142,8 @@ func sourceDir() (string, error) {
 	return "", errors.New("find e2e/lab/bin/kubernetes/go.mod: not found; run this program inside the repository")
 }
 
-// buildInto builds in a temporary directory and then renames that directory to dir, so that the cache never contains an incomplete build.
+// buildInto builds in a temporary directory and then renames that directory to dir, so that the
+// cache never contains an incomplete build.
 func buildInto(dir string, build func(staging string) error) error {
 	staging := dir + ".building"
 	if err := os.RemoveAll(staging); err != nil {

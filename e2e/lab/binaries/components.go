@@ -35,9 +35,11 @@ type source struct {
 
 func fixedKey(key string) func() (string, error) { return func() (string, error) { return key, nil } }
 
-// components lists what a cluster needs. For the newest Kubernetes, everything is compiled, so that its tests also cover the fallback.
+// components lists what a cluster needs. For the newest Kubernetes, everything is compiled, so that
+// its tests also cover the fallback.
 func components(dir, version string) ([]component, error) {
-	// The packages of etcd are too old: with version 3.4, the API server serves lists and watches in another way than in real clusters.
+	// The packages of etcd are too old: with version 3.4, the API server serves lists and watches
+	// in another way than in real clusters.
 	etcd := module{name: "etcd"}.source(dir, "1 min")
 	cni := module{name: "cni"}.source(dir, "20 s")
 	runc := module{
@@ -70,7 +72,8 @@ func components(dir, version string) ([]component, error) {
 	}, nil
 }
 
-// ensure returns the directory with the programs of the component. If the cache has none, it uses the first source that works.
+// ensure returns the directory with the programs of the component. If the cache has none, it uses
+// the first source that works.
 func (c component) ensure(ctx context.Context, cache string, printf func(string, ...any)) (string, error) {
 	var dirs []string
 	for _, s := range c.sources {

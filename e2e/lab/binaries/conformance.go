@@ -45,7 +45,8 @@ func EnsureConformance(ctx context.Context, printf func(string, ...any)) (Confor
 	}
 	defer unlock()
 
-	// The specs mostly wait, so optimizing them would only slow down the compilation. The standard library is in Go's cache already.
+	// The specs mostly wait, so optimizing them would only slow down the compilation. The standard
+	// library is in Go's cache already.
 	unoptimized := []string{"-gcflags=all=-N -l -dwarf=false", "-gcflags=std="}
 	compile := module{name: "conformance", args: unoptimized}.source(e2e, "7 min")
 	// Unlike the other modules, this one has source files.
@@ -100,7 +101,8 @@ func agnhostToolFiles(ctx context.Context) ([]entry, error) {
 			}
 		}
 	}
-	// The real image has the wget of BusyBox, which tries once. GNU's would try a blocked address for minutes.
+	// The real image has the wget of BusyBox, which tries once. GNU's would try a blocked address
+	// for minutes.
 	entries := []entry{{"etc/wgetrc", 0o644, []byte("tries = 1\n")}}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		data, err := os.ReadFile(files[name])

@@ -51,7 +51,8 @@ func buildImages(ctx context.Context, source, staging string) error {
 	return nil
 }
 
-// writeImage writes an image with one static program and other files, in the format of docker save (Docker Image Specification v1.2).
+// writeImage writes an image with one static program and other files, in the format of docker save
+// (Docker Image Specification v1.2).
 func writeImage(file, ref, program string, others ...entry) error {
 	layer, err := programLayer(program, others)
 	if err != nil {

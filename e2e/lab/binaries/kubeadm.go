@@ -8,7 +8,8 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/filelock"
 )
 
-// The images of the control plane are ImageRepository/PROGRAM:TAG. The tag is the version of Kubernetes, or EtcdTag.
+// The images of the control plane are ImageRepository/PROGRAM:TAG. The tag is the version of
+// Kubernetes, or EtcdTag.
 const (
 	ImageRepository = "lab.herald"
 	EtcdTag         = "3.6.0"
@@ -22,7 +23,8 @@ type Kubeadm struct {
 	Images []string
 }
 
-// EnsureKubeadm adds kubeadm to the set, and builds the images of the control plane from the programs of the set.
+// EnsureKubeadm adds kubeadm to the set, and builds the images of the control plane from the
+// programs of the set.
 func (s *Set) EnsureKubeadm(ctx context.Context, printf func(string, ...any)) (k Kubeadm, err error) {
 	unlock, err := filelock.Lock(filepath.Join(s.Cache, "lock"))
 	if err != nil {

@@ -68,7 +68,8 @@ func (m module) build(ctx context.Context, source, staging string) error {
 	return nil
 }
 
-// stampKubernetes returns linker flags for the version that nodes report. The official Kubernetes build takes the version from git.
+// stampKubernetes returns linker flags for the version that nodes report. The official Kubernetes
+// build takes the version from git.
 func stampKubernetes(version string) string {
 	parts := strings.SplitN(strings.TrimPrefix(version, "v"), ".", 3)
 	var flags string

@@ -12,7 +12,8 @@ import (
 	"strings"
 )
 
-// condaKubernetes returns the source that takes a release of Kubernetes from conda-forge. It needs micromamba.
+// condaKubernetes returns the source that takes a release of Kubernetes from conda-forge. It needs
+// micromamba.
 func condaKubernetes(release string) source {
 	return conda(release, "kube-apiserver", "kube-controller-manager", "kube-proxy", "kube-scheduler", "kubectl", "kubelet")
 }
@@ -32,8 +33,8 @@ func conda(release string, programs ...string) source {
 	}
 }
 
-// debian returns the source that takes programs from a Debian package. It does not install the package: containerd and runc would
-// replace the packages of Docker, and start a service.
+// debian returns the source that takes programs from a Debian package. It does not install the
+// package: containerd and runc would replace the packages of Docker, and start a service.
 func debian(name string, programs ...string) source {
 	sum := sha256.Sum256([]byte(strings.Join(programs, " ")))
 	return source{

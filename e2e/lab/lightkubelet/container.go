@@ -21,7 +21,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
-// container runs the program of a container and restarts it when it exits, unless the restartPolicy of the pod is Never.
+// container runs the program of a container and restarts it when it exits, unless the restartPolicy
+// of the pod is Never.
 type container struct {
 	worker  *podWorker
 	spec    *corev1.Container
@@ -78,8 +79,8 @@ func repository(image string) string {
 
 func (c *container) root() string { return filepath.Join(c.worker.dir(), c.spec.Name) }
 
-// startScript returns a shell script that runs in a new mount namespace. It creates a root directory with the program, the
-// volumes, /proc, /sys and /dev, and starts the program there.
+// startScript returns a shell script that runs in a new mount namespace. It creates a root
+// directory with the program, the volumes, /proc, /sys and /dev, and starts the program there.
 func (c *container) startScript(volumes []volume) string {
 	var s strings.Builder
 	root := c.root()
@@ -139,8 +140,8 @@ func (c *container) gracePeriod() time.Duration {
 	return 30 * time.Second
 }
 
-// start starts the program in the network of the pod, with its output in /var/log. When the context ends, the program gets
-// SIGTERM, and SIGKILL after the grace period.
+// start starts the program in the network of the pod, with its output in /var/log. When the context
+// ends, the program gets SIGTERM, and SIGKILL after the grace period.
 func (c *container) start(ctx context.Context) (command *exec.Cmd, err error) {
 	if c.env, err = c.worker.environment(ctx, c.spec); err != nil {
 		return nil, err
@@ -165,8 +166,9 @@ func (c *container) start(ctx context.Context) (command *exec.Cmd, err error) {
 	return command, command.Start()
 }
 
-// arguments returns the arguments of the container, with $(NAME) expanded (kubernetes.io/docs/tasks/inject-data-application).
-// It leaves out the first word of the command, because that word names the program itself.
+// arguments returns the arguments of the container, with $(NAME) expanded
+// (kubernetes.io/docs/tasks/inject-data-application). It leaves out the first word of the command,
+// because that word names the program itself.
 func (c *container) arguments() []string {
 	var all []string
 	if len(c.spec.Command) > 1 {
@@ -186,7 +188,8 @@ func (c *container) update(apply func()) {
 	c.worker.notify()
 }
 
-// runReadinessProbe runs the readiness probe periodically, until the program ends. It begins when the startup probe has succeeded.
+// runReadinessProbe runs the readiness probe periodically, until the program ends. It begins when
+// the startup probe has succeeded.
 func (c *container) runReadinessProbe(ctx context.Context) {
 	probe := c.spec.ReadinessProbe
 	if probe == nil {
@@ -206,8 +209,8 @@ func (c *container) runReadinessProbe(ctx context.Context) {
 	}
 }
 
-// recordProbe updates whether the container is ready, and reports whether that has changed. A ready container becomes unready only
-// after several failures in a row, as on a real node.
+// recordProbe updates whether the container is ready, and reports whether that has changed. A ready
+// container becomes unready only after several failures in a row, as on a real node.
 func (c *container) recordProbe(succeeded bool, failureThreshold int32) (changed bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

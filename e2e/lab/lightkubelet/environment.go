@@ -18,7 +18,8 @@ var probeClient = &http.Client{Transport: &http.Transport{
 	TLSClientConfig:   &tls.Config{InsecureSkipVerify: true},
 }}
 
-// environment returns the environment variables of the container, including the address of the API server.
+// environment returns the environment variables of the container, including the address of the API
+// server.
 func (r *podWorker) environment(ctx context.Context, spec *corev1.Container) ([]string, error) {
 	env := []string{"KUBERNETES_SERVICE_HOST=" + r.node.APIService, "KUBERNETES_SERVICE_PORT=443", "HOSTNAME=" + r.pod.Name}
 	for _, v := range spec.Env {
@@ -77,7 +78,8 @@ func checkKey(present bool, key string, isOptional *bool) error {
 
 func optional(o *bool) bool { return o != nil && *o }
 
-// podField returns a field of the downward API (kubernetes.io/docs/concepts/workloads/pods/downward-api).
+// podField returns a field of the downward API
+// (kubernetes.io/docs/concepts/workloads/pods/downward-api).
 func (r *podWorker) podField(path string) (string, error) {
 	if kind, key, ok := splitKey(path); ok {
 		return map[string]map[string]string{"metadata.labels": r.pod.Labels, "metadata.annotations": r.pod.Annotations}[kind][key], nil

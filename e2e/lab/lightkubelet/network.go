@@ -23,7 +23,8 @@ func (n *Node) addNetwork(ctx context.Context, pod string) ([]string, error) {
 			return nil, fmt.Errorf("create network namespace: %w: %s", err, output)
 		}
 	}
-	// While the loopback link is down, programs assume that IPv6 is unavailable. Duplicate address detection would delay the pod's address.
+	// While the loopback link is down, programs assume that IPv6 is unavailable. Duplicate address
+	// detection would delay the pod's address.
 	setUp := "ip link set lo up; echo 0 >/proc/sys/net/ipv6/conf/default/accept_dad"
 	if output, err := exec.CommandContext(ctx, "ip", "netns", "exec", pod, "sh", "-c", setUp).CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("configure network namespace: %w: %s", err, output)
@@ -60,7 +61,8 @@ func (n *Node) runPlugin(ctx context.Context, verb, pod string) ([]byte, error) 
 	return output, nil
 }
 
-// pluginConfig returns the type and the configuration of the first plugin in the list (CNI specification 1.0.0, section 3).
+// pluginConfig returns the type and the configuration of the first plugin in the list (CNI
+// specification 1.0.0, section 3).
 func pluginConfig() (kind string, config []byte, err error) {
 	data, err := os.ReadFile(networkConfig)
 	if err != nil {

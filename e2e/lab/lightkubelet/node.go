@@ -1,9 +1,10 @@
-// Package lightkubelet replaces the kubelet and the container runtime on light nodes, so that one machine can run a lab of many
-// nodes. It keeps the Node Ready, configures pod networks, runs the programs of known images as plain processes, and writes
-// pod status like a kubelet.
+// Package lightkubelet replaces the kubelet and the container runtime on light nodes, so that one
+// machine can run a lab of many nodes. It keeps the Node Ready, configures pod networks, runs the
+// programs of known images as plain processes, and writes pod status like a kubelet.
 //
-// Each program has its own root directory and the volumes, environment and network of its pod. Capabilities, users, limits
-// and liveness probes are not supported. A container with an unknown image has no process and is reported as running.
+// Each program has its own root directory and the volumes, environment and network of its pod.
+// Capabilities, users, limits and liveness probes are not supported. A container with an unknown
+// image has no process and is reported as running.
 package lightkubelet
 
 import (

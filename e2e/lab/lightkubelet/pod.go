@@ -114,7 +114,8 @@ func (r *podWorker) syncStatus(ctx context.Context) {
 	}
 }
 
-// preStop waits for as long as the containers' preStop hooks sleep, as a kubelet does before it stops the containers.
+// preStop waits for as long as the containers' preStop hooks sleep, as a kubelet does before it
+// stops the containers.
 func (r *podWorker) preStop(ctx context.Context) {
 	var sleep time.Duration
 	for _, c := range r.pod.Spec.Containers {
@@ -172,7 +173,8 @@ func (r *podWorker) writeStatus(ctx context.Context) error {
 	})
 }
 
-// fillStatus sets the same fields as a kubelet (kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle).
+// fillStatus sets the same fields as a kubelet
+// (kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle).
 func (r *podWorker) fillStatus(s *corev1.PodStatus) {
 	now := metav1.Now()
 	hostIPs, podIPs := r.node.Addresses(), r.addresses()

@@ -17,7 +17,8 @@ import (
 // volume is a directory and its mount path in the container.
 type volume struct{ dir, path string }
 
-// volumes creates the volumes that a container mounts. Later changes of Secrets and ConfigMaps have no effect.
+// volumes creates the volumes that a container mounts. Later changes of Secrets and ConfigMaps have
+// no effect.
 func (r *podWorker) volumes(ctx context.Context, spec *corev1.Container) (mounts []volume, err error) {
 	for _, m := range spec.VolumeMounts {
 		for _, v := range r.pod.Spec.Volumes {
@@ -135,7 +136,8 @@ func (r *podWorker) fillFields(dir string, items []corev1.DownwardAPIVolumeFile)
 	return nil
 }
 
-// writeFiles writes each key as a file. If items are given, it writes only the keys that they list, to the paths that they specify.
+// writeFiles writes each key as a file. If items are given, it writes only the keys that they list,
+// to the paths that they specify.
 func writeFiles(dir string, files map[string][]byte, items []corev1.KeyToPath) error {
 	chosen := files
 	if len(items) > 0 {

@@ -15,7 +15,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// BIRD is an instance of the BIRD routing daemon on a host of the lab. On that host, the command birdc connects to this instance.
+// BIRD is an instance of the BIRD routing daemon on a host of the lab. On that host, the command
+// birdc connects to this instance.
 type BIRD struct {
 	lab  *lab.Lab
 	host lab.Host

@@ -48,7 +48,8 @@ func parseBIRDSessions(output string) (all []Session, err error) {
 // imported matches the number of imported routes of a channel.
 var imported = regexp.MustCompile(`^(\d+) imported`)
 
-// readBIRD parses one line of BIRD's output for a session. BIRD prints its own capabilities first; the neighbour's capabilities replace them.
+// readBIRD parses one line of BIRD's output for a session. BIRD prints its own capabilities first;
+// the neighbour's capabilities replace them.
 func (s *Session) readBIRD(line string) (err error) {
 	key, value, _ := strings.Cut(line, ":")
 	value = strings.TrimSpace(value)
@@ -82,7 +83,8 @@ func (s *Session) readBIRD(line string) (err error) {
 	return err
 }
 
-// negotiated returns the negotiated duration of a timer. BIRD prints a timer as remaining/negotiated seconds, for example 8.193/9.
+// negotiated returns the negotiated duration of a timer. BIRD prints a timer as
+// remaining/negotiated seconds, for example 8.193/9.
 func negotiated(timer string) (time.Duration, error) {
 	_, seconds, _ := strings.Cut(timer, "/")
 	return time.ParseDuration(strings.TrimSpace(seconds) + "s")
@@ -101,7 +103,8 @@ func (b *BIRD) Routes(ctx context.Context) ([]Route, error) {
 	return parseBIRDRoutes(output, parseBIRDNeighbours(neighbours))
 }
 
-// parseBIRDNeighbours returns the address of the neighbour for each protocol, because routes only have the name of the protocol.
+// parseBIRDNeighbours returns the address of the neighbour for each protocol, because routes only
+// have the name of the protocol.
 func parseBIRDNeighbours(output string) map[string]string {
 	neighbours := map[string]string{}
 	protocol := ""
@@ -117,8 +120,8 @@ func parseBIRDNeighbours(output string) map[string]string {
 	return neighbours
 }
 
-// birdPath matches the first line of a path: the prefix (omitted if the path above has the same prefix), the protocol in brackets, and an
-// asterisk for the best path.
+// birdPath matches the first line of a path: the prefix (omitted if the path above has the same
+// prefix), the protocol in brackets, and an asterisk for the best path.
 //
 //	192.168.10.200/32    unicast [with_192_168_10_11 16:15:34.309] * (100) [AS64500i]
 //	                     unicast [with_192_168_10_12 16:15:34.309] (100) [AS64500i]
@@ -187,7 +190,8 @@ func (r *Route) readBIRD(line string) (err error) {
 	return err
 }
 
-// birdBandwidth returns the link bandwidth from a list of extended communities. BIRD prints it as (unknown 0x4, 64512, 1207182336).
+// birdBandwidth returns the link bandwidth from a list of extended communities. BIRD prints it as
+// (unknown 0x4, 64512, 1207182336).
 func birdBandwidth(communities string) float64 {
 	for _, c := range tuples(communities) {
 		var kind, asn, value uint32

@@ -21,7 +21,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// ExaBGP is an instance of ExaBGP on a host of the lab. It has no routing table, but reports each message that it receives.
+// ExaBGP is an instance of ExaBGP on a host of the lab. It has no routing table, but reports each
+// message that it receives.
 type ExaBGP struct {
 	lab  *lab.Lab
 	host lab.Host
@@ -57,7 +58,8 @@ func (e *ExaBGP) Start(ctx context.Context, c Config) error {
 	})
 }
 
-// prepare writes the files. It creates a new pipe, because the script of a killed instance may still read from the old pipe.
+// prepare writes the files. It creates a new pipe, because the script of a killed instance may
+// still read from the old pipe.
 func (e *ExaBGP) prepare(text string) error {
 	if err := os.MkdirAll(e.dir(""), 0o755); err != nil {
 		return err
@@ -158,7 +160,8 @@ type exabgpRoute struct {
 	Prefix netip.Prefix `json:"nlri"`
 }
 
-// parseExaBGP replays all messages, and skips an incomplete last line. It replaces control characters, because ExaBGP does not escape them in JSON.
+// parseExaBGP replays all messages, and skips an incomplete last line. It replaces control
+// characters, because ExaBGP does not escape them in JSON.
 func parseExaBGP(messages string) ([]Session, []Route, error) {
 	type key struct {
 		from   string
@@ -201,7 +204,8 @@ func printable(r rune) rune {
 	return r
 }
 
-// nextHopsByPrefix returns the next hops of all announced prefixes. An IPv6 route can have a global and a link-local next hop.
+// nextHopsByPrefix returns the next hops of all announced prefixes. An IPv6 route can have a global
+// and a link-local next hop.
 func nextHopsByPrefix(announced map[string]map[netip.Addr][]exabgpRoute) map[netip.Prefix][]netip.Addr {
 	out := map[netip.Prefix][]netip.Addr{}
 	for _, family := range announced {

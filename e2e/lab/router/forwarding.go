@@ -12,7 +12,8 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// ForwardingOpenBGPD is an OpenBGPD whose best routes are copied into the kernel, as OpenBGPD itself does on OpenBSD.
+// ForwardingOpenBGPD is an OpenBGPD whose best routes are copied into the kernel, as OpenBGPD
+// itself does on OpenBSD.
 type ForwardingOpenBGPD struct {
 	*OpenBGPD
 	stopCopying func() error
@@ -41,7 +42,8 @@ func (o *ForwardingOpenBGPD) Start(ctx context.Context, c Config) error {
 	return nil
 }
 
-// Stop removes the routes from the kernel, and stops OpenBGPD. It also returns the error that has ended the copying early.
+// Stop removes the routes from the kernel, and stops OpenBGPD. It also returns the error that has
+// ended the copying early.
 func (o *ForwardingOpenBGPD) Stop(ctx context.Context) error {
 	return errors.Join(o.stopCopying(), o.OpenBGPD.Stop(ctx))
 }

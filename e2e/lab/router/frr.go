@@ -19,7 +19,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// FRR is an instance of FRRouting (zebra, bgpd and bfdd) on a host of the lab. On that host, the command vtysh connects to this instance.
+// FRR is an instance of FRRouting (zebra, bgpd and bfdd) on a host of the lab. On that host, the
+// command vtysh connects to this instance.
 type FRR struct {
 	lab  *lab.Lab
 	host lab.Host
@@ -58,7 +59,8 @@ func (f *FRR) Start(ctx context.Context, c Config) error {
 	return f.load(ctx, c)
 }
 
-// prepare creates the directory for the sockets, and makes the user "frr" its owner. It also adds the command vtysh to the host.
+// prepare creates the directory for the sockets, and makes the user "frr" its owner. It also adds
+// the command vtysh to the host.
 func (f *FRR) prepare() error {
 	if err := os.MkdirAll(f.dir(""), 0o755); err != nil {
 		return err
@@ -141,8 +143,9 @@ func (f *FRR) load(ctx context.Context, c Config) error {
 	return f.awaitAccepting(ctx)
 }
 
-// awaitAccepting waits until FRR accepts connections. FRR refuses connections from a new neighbour for about a second. If FRR has no route to a
-// neighbour, it never accepts that neighbour's connections. So awaitAccepting stops waiting after 3 seconds, without an error.
+// awaitAccepting waits until FRR accepts connections. FRR refuses connections from a new neighbour
+// for about a second. If FRR has no route to a neighbour, it never accepts that neighbour's
+// connections. So awaitAccepting stops waiting after 3 seconds, without an error.
 func (f *FRR) awaitAccepting(ctx context.Context) error {
 	for end := time.Now().Add(3 * time.Second); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		sessions, err := f.Sessions(ctx)

@@ -88,7 +88,8 @@ func (s frrSession) session(neighbour string) Session {
 	return out
 }
 
-// received reports whether the neighbour sent the capability. FRR's values are "advertised", "received" and "advertisedAndReceived".
+// received reports whether the neighbour sent the capability. FRR's values are "advertised",
+// "received" and "advertisedAndReceived".
 func received(value string) bool { return strings.Contains(strings.ToLower(value), "received") }
 
 func milliseconds(ms int64) time.Duration { return time.Duration(ms) * time.Millisecond }
@@ -145,8 +146,8 @@ type frrPath struct {
 	} `json:"peer"`
 }
 
-// parseFRRRoutes parses a table. The first entry of a prefix is a heading, and the others are paths. The output is empty if no
-// BGP router is configured.
+// parseFRRRoutes parses a table. The first entry of a prefix is a heading, and the others are
+// paths. The output is empty if no BGP router is configured.
 func parseFRRRoutes(output string) (all []Route, err error) {
 	var table struct {
 		Routes map[string][]json.RawMessage `json:"routes"`
@@ -195,7 +196,8 @@ func (p frrPath) route(prefix netip.Prefix) Route {
 	return r
 }
 
-// frrBandwidth returns the link bandwidth from extended communities such as "LB:64500:125000 (1.000 Mbps)".
+// frrBandwidth returns the link bandwidth from extended communities such as
+// "LB:64500:125000 (1.000 Mbps)".
 func frrBandwidth(communities string) float64 {
 	for _, c := range strings.Fields(communities) {
 		var asn uint32

@@ -156,7 +156,8 @@ func (w *KernelRouteWatch) read(updates <-chan netlink.RouteUpdate) {
 	}
 }
 
-// kernelEvent converts a route update to an event. It also reports whether the route is from FRR or BIRD.
+// kernelEvent converts a route update to an event. It also reports whether the route is from FRR or
+// BIRD.
 func kernelEvent(u netlink.RouteUpdate, at time.Time) (KernelRouteEvent, bool) {
 	if u.Dst == nil || u.Protocol != unix.RTPROT_BGP && u.Protocol != unix.RTPROT_BIRD {
 		return KernelRouteEvent{}, false
@@ -173,7 +174,8 @@ func (w *KernelRouteWatch) Events() []KernelRouteEvent {
 	return slices.Clone(w.events)
 }
 
-// Await waits until the route to a prefix is added or deleted after the given time, and returns the time of that change.
+// Await waits until the route to a prefix is added or deleted after the given time, and returns the
+// time of that change.
 func (w *KernelRouteWatch) Await(ctx context.Context, prefix netip.Prefix, deleted bool, after time.Time) (time.Time, error) {
 	for {
 		for _, e := range w.Events() {

@@ -190,7 +190,8 @@ func (m Message) Update() (u Update, err error) {
 	return u, u.readMultiprotocol()
 }
 
-// cutField returns the content of a field with a two-byte length prefix, and the bytes after that field.
+// cutField returns the content of a field with a two-byte length prefix, and the bytes after that
+// field.
 func cutField(text []byte) (part, rest []byte, err error) {
 	if len(text) < 2 || len(text) < 2+int(binary.BigEndian.Uint16(text)) {
 		return nil, nil, errShort
@@ -231,8 +232,9 @@ func readAttributes(text []byte) (map[byte][]byte, error) {
 	return all, nil
 }
 
-// readMultiprotocol reads the prefixes in the attributes of RFC 4760. MP_UNREACH_NLRI has three bytes for the address family
-// before the prefixes. MP_REACH_NLRI also has the next hop with its length, and one reserved byte.
+// readMultiprotocol reads the prefixes in the attributes of RFC 4760. MP_UNREACH_NLRI has three
+// bytes for the address family before the prefixes. MP_REACH_NLRI also has the next hop with its
+// length, and one reserved byte.
 func (u *Update) readMultiprotocol() error {
 	if text := u.Attributes[mpReachable]; len(text) > 4 && len(text) >= 5+int(text[3]) {
 		found, err := readPrefixes(text[5+int(text[3]):], familySize(text))
@@ -251,7 +253,8 @@ func (u *Update) readMultiprotocol() error {
 	return nil
 }
 
-// familySize returns the address length in bytes. The attribute starts with the address family: 1 for IPv4 and 2 for IPv6.
+// familySize returns the address length in bytes. The attribute starts with the address family: 1
+// for IPv4 and 2 for IPv6.
 func familySize(text []byte) int {
 	if binary.BigEndian.Uint16(text) == 1 {
 		return 4

@@ -18,19 +18,21 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// OpenBGPD is an instance of OpenBGPD on a host of the lab. On that host, the command bgpctl connects to this instance. On Linux,
-// OpenBGPD does not add routes to the kernel.
+// OpenBGPD is an instance of OpenBGPD on a host of the lab. On that host, the command bgpctl
+// connects to this instance. On Linux, OpenBGPD does not add routes to the kernel.
 type OpenBGPD struct {
 	lab  *lab.Lab
 	host lab.Host
 }
 
-// NewOpenBGPD returns the instance on a host. If OpenBGPD is not running there, the caller must call Start.
+// NewOpenBGPD returns the instance on a host. If OpenBGPD is not running there, the caller must
+// call Start.
 func NewOpenBGPD(l *lab.Lab, host lab.Host) *OpenBGPD { return &OpenBGPD{l, host} }
 
 const openbgpd = "openbgpd"
 
-// openbgpdHome is the home directory of OpenBGPD's user. OpenBGPD's processes chroot into this directory.
+// openbgpdHome is the home directory of OpenBGPD's user. OpenBGPD's processes chroot into this
+// directory.
 const openbgpdHome = "/run/openbgpd"
 
 func (o *OpenBGPD) dir(name string) string {
@@ -81,8 +83,8 @@ func (o *OpenBGPD) Reset(ctx context.Context, neighbour netip.Addr) error {
 // Stop stops OpenBGPD, which sends a NOTIFICATION to its neighbours.
 func (o *OpenBGPD) Stop(context.Context) error { return o.lab.Stop(o.host, openbgpd, syscall.SIGTERM) }
 
-// Kill kills OpenBGPD's main process, which simulates a crash. It waits until the other processes have exited by themselves, because a
-// new instance cannot start while the old processes still listen.
+// Kill kills OpenBGPD's main process, which simulates a crash. It waits until the other processes
+// have exited by themselves, because a new instance cannot start while the old processes still listen.
 func (o *OpenBGPD) Kill() error { return o.lab.Stop(o.host, openbgpd, syscall.SIGKILL) }
 
 // Sessions returns all sessions, including those that are down.

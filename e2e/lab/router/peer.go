@@ -45,7 +45,8 @@ func Listen(ctx context.Context, l *lab.Lab, host lab.Host, at netip.AddrPort, s
 	return Serve(listener, script), nil
 }
 
-// Connect opens a connection from a host to a neighbour, and returns when the session is established. The caller has to end the session with Reset.
+// Connect opens a connection from a host to a neighbour, and returns when the session is
+// established. The caller has to end the session with Reset.
 func Connect(ctx context.Context, l *lab.Lab, host lab.Host, neighbour netip.AddrPort, o Open) (*Connection, error) {
 	conn, err := l.Dial(ctx, host, "tcp", neighbour.String())
 	if err != nil {

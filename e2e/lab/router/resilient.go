@@ -14,13 +14,15 @@ import (
 )
 
 const (
-	// resilientTable is the routing table with the resilient groups. FRR keeps its own routes in the main table.
+	// resilientTable is the routing table with the resilient groups. FRR keeps its own routes in
+	// the main table.
 	resilientTable = 100
 	// resilientProtocol marks the next hops and groups, so that Stop can remove them.
 	resilientProtocol = 100
 	// firstNextHopID is above the IDs that FRR uses.
 	firstNextHopID = 4_000_000_000
-	// resilientOptions tell the kernel never to move a busy bucket to rebalance a group. A bucket is busy for a minute after its last packet.
+	// resilientOptions tell the kernel never to move a busy bucket to rebalance a group. A bucket
+	// is busy for a minute after its last packet.
 	resilientOptions = "type resilient buckets 4096 idle_timer 60 unbalanced_timer 0"
 	// fullWeight and drainWeight are the highest and the lowest weight of a next hop.
 	fullWeight, drainWeight = 256, 1
@@ -28,12 +30,14 @@ const (
 	gracefulShutdown = "65535:0"
 )
 
-// Resilient makes the kernel of FRR's host forward packets for some addresses through resilient next-hop groups. FRR cannot create such
-// groups for BGP routes, so Resilient copies the next hops from FRR twice a second. All next hops must be on eth0.
+// Resilient makes the kernel of FRR's host forward packets for some addresses through resilient
+// next-hop groups. FRR cannot create such groups for BGP routes, so Resilient copies the next hops
+// from FRR twice a second. All next hops must be on eth0.
 type Resilient struct {
 	frr       *FRR
 	addresses []netip.Addr
-	// drainByWeight keeps a next hop with GRACEFUL_SHUTDOWN in its group, at the lowest weight. The kernel then moves only the idle buckets of that next hop.
+	// drainByWeight keeps a next hop with GRACEFUL_SHUTDOWN in its group, at the lowest weight. The
+	// kernel then moves only the idle buckets of that next hop.
 	drainByWeight bool
 	// ids has the ID of the group for each of the addresses, and the ID of each next hop.
 	ids map[netip.Addr]uint32
@@ -48,8 +52,9 @@ type member struct {
 	weight int
 }
 
-// StartResilient creates the groups, and returns when the host uses them. If drainByWeight is set, a node that advertises GRACEFUL_SHUTDOWN
-// gets the lowest weight, and stays in the groups until it withdraws its routes. The caller must call Stop.
+// StartResilient creates the groups, and returns when the host uses them. If drainByWeight is set,
+// a node that advertises GRACEFUL_SHUTDOWN gets the lowest weight, and stays in the groups until it
+// withdraws its routes. The caller must call Stop.
 func (f *FRR) StartResilient(ctx context.Context, addresses []netip.Addr, drainByWeight bool) (*Resilient, error) {
 	r := &Resilient{
 		frr: f, addresses: addresses, drainByWeight: drainByWeight,
@@ -133,7 +138,8 @@ func (r *Resilient) run(ctx context.Context, commands []string) error {
 	return err
 }
 
-// AwaitNodes waits until each group has the given numbers of nodes. "full" counts the nodes with the full weight, and "draining" those with the lowest.
+// AwaitNodes waits until each group has the given numbers of nodes. "full" counts the nodes with
+// the full weight, and "draining" those with the lowest.
 func (r *Resilient) AwaitNodes(ctx context.Context, full, draining int) error {
 	return herald.Await(ctx, fmt.Sprintf("resilient groups with %d nodes and %d draining nodes", full, draining), func(context.Context) error {
 		for _, address := range r.addresses {
@@ -149,7 +155,8 @@ func (r *Resilient) AwaitNodes(ctx context.Context, full, draining int) error {
 	})
 }
 
-// Stop removes the groups, so that the host uses FRR's routes again. If an earlier update failed, Stop also returns that error.
+// Stop removes the groups, so that the host uses FRR's routes again. If an earlier update failed,
+// Stop also returns that error.
 func (r *Resilient) Stop(ctx context.Context) error {
 	close(r.stop)
 	return errors.Join(<-r.ended, r.run(ctx, append(rules("delete"), fmt.Sprint("ip nexthop flush protocol ", resilientProtocol))))

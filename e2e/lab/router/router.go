@@ -1,6 +1,7 @@
-// Package router runs BGP routers on hosts of a lab: FRR, BIRD, OpenBGPD and ExaBGP from Debian's packages. All take the same
-// type of configuration ([Config]), and all report their state in the same types: sessions, routes, BFD sessions and the routes in the kernel.
-// A [Peer] is a BGP router that follows a script, for tests with unusual or invalid messages.
+// Package router runs BGP routers on hosts of a lab: FRR, BIRD, OpenBGPD and ExaBGP from Debian's
+// packages. All take the same type of configuration ([Config]), and all report their state in the
+// same types: sessions, routes, BFD sessions and the routes in the kernel. A [Peer] is a BGP router
+// that follows a script, for tests with unusual or invalid messages.
 package router
 
 import (
@@ -13,14 +14,16 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// Config is the configuration of a router. The router does not connect to its neighbours, but waits for them.
+// Config is the configuration of a router. The router does not connect to its neighbours, but waits
+// for them.
 type Config struct {
 	ASN        uint32
 	Port       uint16 // default: 179
 	Neighbours []Neighbour
 	Extra      string // appended, in the syntax of the router
 
-	// Text is a complete configuration in the syntax of the router. If set, it replaces the configuration that is generated from the fields above.
+	// Text is a complete configuration in the syntax of the router. If set, it replaces the
+	// configuration that is generated from the fields above.
 	Text string
 }
 
@@ -52,7 +55,8 @@ type BFD struct {
 	KeepRoutes bool // makes BIRD keep the routes if BFD goes down during a graceful restart; other routers always keep them
 }
 
-// NodeNeighbours returns a neighbour for each node of the lab. Each neighbour is a copy of "common" with the node's IPv4 address.
+// NodeNeighbours returns a neighbour for each node of the lab. Each neighbour is a copy of "common"
+// with the node's IPv4 address.
 func NodeNeighbours(l *lab.Lab, common Neighbour) (all []Neighbour) {
 	for _, node := range l.NodeNames() {
 		common.Address = lab.AddressesOf(node).V4
@@ -100,10 +104,12 @@ type Route struct {
 	Stale            bool     // kept during the graceful restart of the neighbour (RFC 4724); FRR and GoBGP only
 }
 
-// transitiveLinkBandwidth is the type and subtype of the extended community with a link bandwidth (RFC 10005).
+// transitiveLinkBandwidth is the type and subtype of the extended community with a link bandwidth
+// (RFC 10005).
 const transitiveLinkBandwidth = 0x0004
 
-// linkBandwidth returns the bandwidth in an extended community with this type and value, or 0 for other kinds of community.
+// linkBandwidth returns the bandwidth in an extended community with this type and value, or 0 for
+// other kinds of community.
 func linkBandwidth(kind, value uint32) float64 {
 	if kind != transitiveLinkBandwidth {
 		return 0

@@ -23,8 +23,8 @@ var (
 	l       *lab.Lab
 )
 
-// TestMain creates a lab without a cluster. FRR runs on one router and peers with BIRD on the other router. Both are
-// passive by default, so the tests configure FRR to connect.
+// TestMain creates a lab without a cluster. FRR runs on one router and peers with BIRD on the other
+// router. Both are passive by default, so the tests configure FRR to connect.
 func TestMain(m *testing.M) {
 	herald.RunTestMain(func(ctx context.Context) (code int, err error) {
 		defer func() { err = errors.Join(err, lab.Down(ctx, *labName)) }()
@@ -255,7 +255,8 @@ func awaitSession(t *testing.T, r interface {
 	return s
 }
 
-// awaitRoute waits until a prefix has exactly one route, and that route is marked as best. A router lists a route before it selects the best path.
+// awaitRoute waits until a prefix has exactly one route, and that route is marked as best. A router
+// lists a route before it selects the best path.
 func awaitRoute(t *testing.T, r interface {
 	Routes(context.Context) ([]router.Route, error)
 }, prefix string,

@@ -75,8 +75,8 @@ func RandomDataWhenEstablished(o Open, seed uint64) Script {
 	}
 }
 
-// InvalidMessages establishes the session, sends 100 messages with a valid header and a random body, and closes the connection. The
-// message type changes with each connection.
+// InvalidMessages establishes the session, sends 100 messages with a valid header and a random
+// body, and closes the connection. The message type changes with each connection.
 func InvalidMessages(o Open, seed uint64) Script {
 	var connections atomic.Uint64
 	return func(c *Connection) {
@@ -103,7 +103,8 @@ func randomBytes(seed uint64, length int) []byte {
 	return out
 }
 
-// SendingRoutes establishes the session, announces the given number of routes, and keeps the session established.
+// SendingRoutes establishes the session, announces the given number of routes, and keeps the
+// session established.
 func SendingRoutes(o Open, routes int) Script {
 	return func(c *Connection) {
 		if c.Establish(o) != nil {
@@ -118,7 +119,8 @@ func SendingRoutes(o Open, routes int) Script {
 	}
 }
 
-// prefixesPerUpdate is a number of four-byte prefixes that fits into a message of 4096 bytes (RFC 4271, section 4.1).
+// prefixesPerUpdate is a number of four-byte prefixes that fits into a message of 4096 bytes (RFC
+// 4271, section 4.1).
 const prefixesPerUpdate = 1000
 
 // encodeUpdate announces /24 prefixes, starting at 1.0.0.0/24. The next hop is the router ID.

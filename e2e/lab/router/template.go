@@ -17,7 +17,8 @@ var templateFiles embed.FS
 
 var templates = template.Must(template.ParseFS(templateFiles, "*.conf"))
 
-// render returns the configuration of a router on the host. The argument "file" is the name of the template.
+// render returns the configuration of a router on the host. The argument "file" is the name of the
+// template.
 func render(file string, host lab.Host, c Config) (string, error) {
 	if c.Text != "" {
 		return c.Text, nil
@@ -53,7 +54,8 @@ func (v values) Source(neighbour netip.Addr) netip.Addr {
 	return v.Own.V6
 }
 
-// Name returns the name of the neighbour in FRR: its address, or the interface of an unnumbered session.
+// Name returns the name of the neighbour in FRR: its address, or the interface of an unnumbered
+// session.
 func (n Neighbour) Name() string {
 	if n.Interface != "" {
 		return n.Interface
@@ -61,7 +63,8 @@ func (n Neighbour) Name() string {
 	return n.Address.String()
 }
 
-// Protocol returns the name of the session in BIRD. BIRD allows only letters, digits and underscores in a name.
+// Protocol returns the name of the session in BIRD. BIRD allows only letters, digits and
+// underscores in a name.
 func (n Neighbour) Protocol() string {
 	return "with_" + strings.NewReplacer(".", "_", ":", "_", "-", "_").Replace(n.Name())
 }

@@ -8,8 +8,9 @@ import (
 	"net"
 )
 
-// vty is a connection to the socket of an FRR daemon. Frequent commands use it, because starting vtysh takes longer than running a
-// command. In vtysh's protocol, a command ends with a zero byte, and its output ends with three zero bytes and a status.
+// vty is a connection to the socket of an FRR daemon. Frequent commands use it, because starting
+// vtysh takes longer than running a command. In vtysh's protocol, a command ends with a zero byte,
+// and its output ends with three zero bytes and a status.
 type vty struct {
 	conn   net.Conn
 	reader *bufio.Reader

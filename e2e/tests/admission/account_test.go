@@ -15,8 +15,9 @@ import (
 
 const writePolicy = "metallb-controller-writes"
 
-// accountObjects are a second account with the roles of the controller, as after a change of the names, and objects to write to.
-// kubectl reads the status of a Service before it patches it, which the controller may not.
+// accountObjects are a second account with the roles of the controller, as after a change of the
+// names, and objects to write to. kubectl reads the status of a Service before it patches it, which
+// the controller may not.
 const accountObjects = `
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -180,7 +181,8 @@ func TestTheAccountOfTheController(t *testing.T) {
 
 const controllerState = "get configurationstate/controller --output=jsonpath={.status.conditions}"
 
-// restartFromNothing has new replicas create all their objects, and assign an address. Their ConfigurationState must show a text.
+// restartFromNothing has new replicas create all their objects, and assign an address. Their
+// ConfigurationState must show a text.
 func restartFromNothing(ctx context.Context, t *testing.T, text string) {
 	t.Helper()
 	const web = `{apiVersion: v1, kind: Service, metadata: {name: web, namespace: metallb-system}, spec: {type: LoadBalancer, ports: [{port: 80}]}}`

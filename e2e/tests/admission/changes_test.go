@@ -39,8 +39,9 @@ func TestDenials(t *testing.T) {
 	}
 }
 
-// One file moves a range to a new pool. The new pool comes first in the file and still overlaps with the old pool, so the webhook denies it.
-// But the first "kubectl apply" also shrinks the old pool, so the second attempt succeeds. The Service keeps its address.
+// One file moves a range to a new pool. The new pool comes first in the file and still overlaps
+// with the old pool, so the webhook denies it. But the first "kubectl apply" also shrinks the old
+// pool, so the second attempt succeeds. The Service keeps its address.
 func TestOneFileMovesARange(t *testing.T) {
 	ctx := testContext(t)
 	const added = "{apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: a-new, namespace: metallb-system}, spec: {addresses: [10.2.0.0/25]}}"
@@ -133,8 +134,8 @@ func TestValidChanges(t *testing.T) {
 	}
 }
 
-// awaitDenial waits until the webhook denies a change with the given message. It retries, because the API server and the webhook may not
-// have seen the test's earlier changes yet.
+// awaitDenial waits until the webhook denies a change with the given message. It retries, because
+// the API server and the webhook may not have seen the test's earlier changes yet.
 func awaitDenial(ctx context.Context, t *testing.T, verb, object, message string) {
 	t.Helper()
 	must.Succeed(t, herald.Await(ctx, "a denial with "+message, func(ctx context.Context) error {

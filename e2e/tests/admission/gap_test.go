@@ -20,7 +20,8 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/must"
 )
 
-// Without the webhook, the API server accepts invalid changes. The test sends invalid changes continuously, to detect even a short outage.
+// Without the webhook, the API server accepts invalid changes. The test sends invalid changes
+// continuously, to detect even a short outage.
 func TestTheWebhookIsAlwaysAvailable(t *testing.T) {
 	ctx := testContext(t)
 	t.Cleanup(func() { scale(context.WithoutCancel(ctx), t, 2) })
@@ -109,8 +110,8 @@ func (t *attempts) run(ctx context.Context, pools dynamic.ResourceInterface) {
 	}
 }
 
-// end stops the attempts. It returns an error in three cases: an attempt was accepted after the first denial, an attempt failed unexpectedly,
-// or no attempt was denied.
+// end stops the attempts. It returns an error in three cases: an attempt was accepted after the
+// first denial, an attempt failed unexpectedly, or no attempt was denied.
 func (t *attempts) end() error {
 	t.stop()
 	<-t.stopped

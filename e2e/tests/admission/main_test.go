@@ -18,7 +18,8 @@ import (
 // root is the root directory of the repository.
 const root = "../../.."
 
-// cluster is the lab. It runs two replicas of the controller, and has the objects of testdata/configuration.yaml.
+// cluster is the lab. It runs two replicas of the controller, and has the objects of
+// testdata/configuration.yaml.
 var cluster *lab.Lab
 
 // configuration holds the objects that exist before each test.
@@ -57,7 +58,8 @@ func awaitWebhook(ctx context.Context) error {
 	})
 }
 
-// kubectl runs kubectl on an object that is given as "KIND NAME NAMESPACE SPEC", and returns the output.
+// kubectl runs kubectl on an object that is given as "KIND NAME NAMESPACE SPEC", and returns the
+// output.
 func kubectl(ctx context.Context, object string, args ...string) (string, error) {
 	part := strings.SplitN(object, " ", 4)
 	version := "v1beta1"

@@ -42,7 +42,8 @@ func caBundle(ctx context.Context, t *testing.T) []byte {
 	return configuration.Webhooks[0].ClientConfig.CABundle
 }
 
-// callWebhook sends an AdmissionReview to a pod, as the API server does, and returns the answer. It trusts only the given CA certificates.
+// callWebhook sends an AdmissionReview to a pod, as the API server does, and returns the answer. It
+// trusts only the given CA certificates.
 func callWebhook(ctx context.Context, pod corev1.Pod, ca []byte) (string, error) {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(ca)
@@ -260,7 +261,8 @@ func scale(ctx context.Context, t *testing.T, replicas int) {
 	}))
 }
 
-// awaitState waits until the ConfigurationState of the controller has the given result, and its error summary contains the given text.
+// awaitState waits until the ConfigurationState of the controller has the given result, and its
+// error summary contains the given text.
 func awaitState(ctx context.Context, t *testing.T, result, summary string) {
 	t.Helper()
 	must.Succeed(t, herald.Await(ctx, "ConfigurationState controller to be "+result, func(ctx context.Context) error {

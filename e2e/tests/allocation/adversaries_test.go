@@ -30,8 +30,8 @@ func TestControllerRestartsWhileSomebodyChangesFields(t *testing.T) {
 	})
 }
 
-// checkContests lets other programs keep changing fields that Herald writes. Services must keep their addresses, and Herald must write each
-// object at most "limit" times.
+// checkContests lets other programs keep changing fields that Herald writes. Services must keep
+// their addresses, and Herald must write each object at most "limit" times.
 func checkContests(t *testing.T, duration time.Duration, limit int, meanwhile func(*fixture)) {
 	f := newFixture(t)
 	f.setPool("counted", ranges("10.21.0.0/24"))

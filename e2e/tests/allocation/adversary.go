@@ -22,7 +22,8 @@ type Adversary struct {
 	What    string // describes what the adversary does
 	objects dynamic.ResourceInterface
 	name    string
-	// field is the path of the field. patch is a merge patch or a JSON patch, which the adversary sends to the given subresource.
+	// field is the path of the field. patch is a merge patch or a JSON patch, which the adversary
+	// sends to the given subresource.
 	field       []string
 	patch       string
 	subresource []string
@@ -31,8 +32,8 @@ type Adversary struct {
 // allocatedFrom is the annotation that names the pool of a Service.
 const allocatedFrom = "metallb.io/ip-allocated-from-pool"
 
-// Adversaries returns adversaries for fields that the controller writes. The adversaries need four Services in the namespace "default",
-// and two pools.
+// Adversaries returns adversaries for fields that the controller writes. The adversaries need four
+// Services in the namespace "default", and two pools.
 func (e *Environment) Adversaries(services [4]string, pools [2]string) []Adversary {
 	service := e.Dynamic.Resource(schema.GroupVersionResource{Version: "v1", Resource: "services"}).Namespace("default")
 	ofHerald := func(plural string) dynamic.ResourceInterface {
@@ -56,8 +57,9 @@ func (e *Environment) Adversaries(services [4]string, pools [2]string) []Adversa
 	}
 }
 
-// Contest runs for the given duration, and changes the field again whenever the controller has restored it. Contest then waits until the field is
-// restored, and returns how often the controller wrote the object.
+// Contest runs for the given duration, and changes the field again whenever the controller has
+// restored it. Contest then waits until the field is restored, and returns how often the controller
+// wrote the object.
 func (a Adversary) Contest(ctx context.Context, duration time.Duration) (writes int, err error) {
 	var want any
 	err = herald.Await(ctx, "a value", func(ctx context.Context) (err error) {
@@ -91,8 +93,8 @@ func (a Adversary) Contest(ctx context.Context, duration time.Duration) (writes 
 	})
 }
 
-// OtherLoadBalancer acts as another load balancer: it changes the address of its own Service ten times a second. It returns how often
-// the controller wrote the Service.
+// OtherLoadBalancer acts as another load balancer: it changes the address of its own Service ten
+// times a second. It returns how often the controller wrote the Service.
 func (e *Environment) OtherLoadBalancer(ctx context.Context, service string, duration time.Duration) (writes int, err error) {
 	objects := e.Dynamic.Resource(schema.GroupVersionResource{Version: "v1", Resource: "services"}).Namespace("default")
 	return countWrites(ctx, objects, service, func() (changes int, err error) {
@@ -107,7 +109,8 @@ func (e *Environment) OtherLoadBalancer(ctx context.Context, service string, dur
 	})
 }
 
-// countWrites calls the function "act", and returns how often other programs wrote an object meanwhile. "act" returns the number of its own writes.
+// countWrites calls the function "act", and returns how often other programs wrote an object
+// meanwhile. "act" returns the number of its own writes.
 func countWrites(ctx context.Context, objects dynamic.ResourceInterface, name string, act func() (int, error)) (count int, err error) {
 	first, err := objects.Get(ctx, name, metav1.GetOptions{})
 	if err != nil {

@@ -2,7 +2,8 @@ package allocation
 
 import "golang.org/x/sync/errgroup"
 
-// Concurrently calls run(i) for each i from 0 to count-1, and returns the first error. At most "limit" calls run at the same time.
+// Concurrently calls run(i) for each i from 0 to count-1, and returns the first error. At most
+// "limit" calls run at the same time.
 func Concurrently(limit, count int, run func(int) error) error {
 	var group errgroup.Group
 	group.SetLimit(limit)

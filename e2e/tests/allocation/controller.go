@@ -20,7 +20,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// Binary returns the controller binary that "make build" creates. root is the root directory of the repository.
+// Binary returns the controller binary that "make build" creates. root is the root directory of the
+// repository.
 func Binary(root string) string { return filepath.Join(root, "build", "bin", "controller") }
 
 // ControllerOptions configure a controller process.
@@ -44,7 +45,8 @@ type Controller struct {
 // healthAddress is the address of /readyz.
 const healthAddress = "127.0.0.1:17472"
 
-// StartController starts a controller. The controller runs until ctx ends, or until the caller calls Stop or Kill.
+// StartController starts a controller. The controller runs until ctx ends, or until the caller
+// calls Stop or Kill.
 func (e *Environment) StartController(ctx context.Context, s ControllerOptions) (*Controller, error) {
 	binary, err := filepath.Abs(s.Binary)
 	if err != nil {

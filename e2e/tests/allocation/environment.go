@@ -1,5 +1,6 @@
-// Package allocation tests the controller process alone, against a real API server and with the RBAC roles of the manifest. The tests
-// check the objects that the API server stores and the requests that the controller sends.
+// Package allocation tests the controller process alone, against a real API server and with the
+// RBAC roles of the manifest. The tests check the objects that the API server stores and the
+// requests that the controller sends.
 package allocation
 
 import (
@@ -20,7 +21,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// Environment is a lab without running nodes. Herald's manifest is applied, but without pods: the tests run the controller.
+// Environment is a lab without running nodes. Herald's manifest is applied, but without pods: the
+// tests run the controller.
 type Environment struct {
 	Lab     *lab.Lab
 	Client  kubernetes.Interface
@@ -56,7 +58,8 @@ func NewEnvironment(ctx context.Context, o lab.Options, root string) (*Environme
 // Down removes the lab.
 func (e *Environment) Down(ctx context.Context) error { return lab.Down(ctx, e.Lab.Name) }
 
-// removePods returns the manifest without the DaemonSet and without the rules of the webhooks. The Deployment stays, with 0 replicas.
+// removePods returns the manifest without the DaemonSet and without the rules of the webhooks. The
+// Deployment stays, with 0 replicas.
 func removePods(manifest string) (string, error) {
 	var kept []string
 	for document := range strings.SplitSeq(manifest, "\n---\n") {

@@ -47,7 +47,8 @@ func (f *fixture) subtest(name string, run func(*fixture)) {
 	f.Run(name, func(t *testing.T) { run(&fixture{t, f.ctx, f.knownConflicts}) })
 }
 
-// checkNoConflicts checks that no Service received an address of another Service since the start of the test.
+// checkNoConflicts checks that no Service received an address of another Service since the start of
+// the test.
 func (f *fixture) checkNoConflicts() {
 	f.Helper()
 	for _, v := range observer.allConflicts()[f.knownConflicts:] {
@@ -62,7 +63,8 @@ func (f *fixture) noError(err error) {
 	}
 }
 
-// await calls check() until it returns nil. The timeout of await is shorter than the timeout of the test.
+// await calls check() until it returns nil. The timeout of await is shorter than the timeout of the
+// test.
 func (f *fixture) await(what string, check func() error) {
 	f.Helper()
 	ctx, cancel := context.WithTimeout(f.ctx, 5*time.Minute)
@@ -134,7 +136,8 @@ func (f *fixture) deletePool(name string) {
 
 // Services
 
-// createService creates a Service. At the end of the test, the fixture checks for repeated events and deletes the Service.
+// createService creates a Service. At the end of the test, the fixture checks for repeated events
+// and deletes the Service.
 func (f *fixture) createService(name string, options ...option) *corev1.Service {
 	f.Helper()
 	svc, err := env.Client.CoreV1().Services(newService(name, options...).Namespace).Create(f.ctx, newService(name, options...), metav1.CreateOptions{})
@@ -182,7 +185,8 @@ func (f *fixture) get(svc *corev1.Service) *corev1.Service {
 	return now
 }
 
-// awaitAddresses waits until a Service has exactly the given addresses, in the given order, from the given pool.
+// awaitAddresses waits until a Service has exactly the given addresses, in the given order, from
+// the given pool.
 func (f *fixture) awaitAddresses(svc *corev1.Service, pool string, want ...string) {
 	f.Helper()
 	f.await(fmt.Sprintf("addresses %v of pool %q for Service %s", want, pool, svc.Name), func() error {
@@ -203,7 +207,8 @@ func (f *fixture) awaitAddresses(svc *corev1.Service, pool string, want ...strin
 	}
 }
 
-// awaitFailure waits until a Service has a warning event with the given reason and message, and has no address.
+// awaitFailure waits until a Service has a warning event with the given reason and message, and has
+// no address.
 func (f *fixture) awaitFailure(svc *corev1.Service, reason, message string) {
 	f.Helper()
 	f.awaitEvent(svc, corev1.EventTypeWarning, reason, message)
@@ -249,10 +254,12 @@ func (f *fixture) awaitEvent(svc *corev1.Service, kind, reason, message string) 
 	})
 }
 
-// checkNoRepeatedEvents checks that the controller did not repeat an event of a Service without a cause: see checkRepeatedEvents.
+// checkNoRepeatedEvents checks that the controller did not repeat an event of a Service without a
+// cause: see checkRepeatedEvents.
 func (f *fixture) checkNoRepeatedEvents(svc *corev1.Service) {
 	f.Helper()
-	// Retry, because the controller may record an event before the observer sees the change that caused it.
+	// Retry, because the controller may record an event before the observer sees the change that
+	// caused it.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(f.ctx), time.Minute)
 	defer cancel()
 	err := herald.Await(ctx, "a change of Service "+svc.Name+" for each repeated event", func(context.Context) error {
@@ -263,8 +270,9 @@ func (f *fixture) checkNoRepeatedEvents(svc *corev1.Service) {
 	}
 }
 
-// checkRepeatedEvents returns an error if an event was repeated too often. One repetition is allowed for each change of the Service, and one
-// for each event with the same reason but another message. A restarted controller creates new Event objects, which do not count as repetitions.
+// checkRepeatedEvents returns an error if an event was repeated too often. One repetition is
+// allowed for each change of the Service, and one for each event with the same reason but another
+// message. A restarted controller creates new Event objects, which do not count as repetitions.
 func checkRepeatedEvents(events []corev1.Event, changes int) error {
 	byReason := map[string]int{}
 	for _, e := range events {
@@ -299,8 +307,9 @@ metadata: {name: canary, namespace: metallb-system}
 spec: {addresses: [10.255.0.0/24], autoAssign: false}
 `
 
-// awaitProcessed waits until the controller has processed all changes of Services and is idle. It creates a canary Service. When
-// the canary has an address, the controller has seen all earlier changes, because all Services arrive over the same watch.
+// awaitProcessed waits until the controller has processed all changes of Services and is idle. It
+// creates a canary Service. When the canary has an address, the controller has seen all earlier
+// changes, because all Services arrive over the same watch.
 func (f *fixture) awaitProcessed() {
 	f.Helper()
 	canary, err := env.Client.CoreV1().Services("default").Create(f.ctx, newService("", fromPool("canary"), withGenerateName("canary-")), metav1.CreateOptions{})

@@ -16,7 +16,8 @@ import (
 // change is a user's edit of a pool or a Service.
 type change func(*fixture, *corev1.Service)
 
-// pool returns a change that creates or updates a pool. If no addresses are given, the change deletes the pool.
+// pool returns a change that creates or updates a pool. If no addresses are given, the change
+// deletes the pool.
 func pool(name string, addresses ...string) change {
 	return func(f *fixture, _ *corev1.Service) {
 		if len(addresses) == 0 {
@@ -31,8 +32,8 @@ func request(addresses string) change {
 	return func(f *fixture, svc *corev1.Service) { f.updateService(svc, requestAddresses(addresses)) }
 }
 
-// The leader stops after the Service is deleted and before it is created again. The new leader saw the deletion as a standby, so it remembers
-// the address.
+// The leader stops after the Service is deleted and before it is created again. The new leader saw
+// the deletion as a standby, so it remembers the address.
 func TestARecreatedServiceGetsItsAddressBack(t *testing.T) {
 	f := newFixture(t)
 	const delay = "--address-reuse-delay=10m"
@@ -46,8 +47,8 @@ func TestARecreatedServiceGetsItsAddressBack(t *testing.T) {
 	f.awaitAddresses(f.createService("returning"), "reserving", "10.41.0.5")
 }
 
-// Each Service must keep addresses while a user changes the pools or the requested addresses in two steps.
-// The controller is restarted after each step.
+// Each Service must keep addresses while a user changes the pools or the requested addresses in two
+// steps. The controller is restarted after each step.
 func TestServicesKeepTheirAddressesDuringChangesAndRestarts(t *testing.T) {
 	cases := []struct {
 		service string

@@ -22,7 +22,8 @@ func configurationStates() dynamic.ResourceInterface {
 	return env.Dynamic.Resource(kind).Namespace(herald.Namespace)
 }
 
-// awaitState waits until the controller's ConfigurationState has the given result, and its error summary contains the given text.
+// awaitState waits until the controller's ConfigurationState has the given result, and its error
+// summary contains the given text.
 func (f *fixture) awaitState(result, summary string) {
 	f.Helper()
 	f.await(fmt.Sprintf("ConfigurationState %s: %s", result, summary), func() error {
@@ -39,7 +40,8 @@ func (f *fixture) awaitState(result, summary string) {
 	})
 }
 
-// awaitPoolError waits for an event that reports the problem of a pool, and for an error in the log. The event must not be repeated.
+// awaitPoolError waits for an event that reports the problem of a pool, and for an error in the
+// log. The event must not be repeated.
 func (f *fixture) awaitPoolError(pool, problem string) {
 	f.Helper()
 	stored, err := pools().Get(f.ctx, pool, metav1.GetOptions{})

@@ -36,8 +36,8 @@ func (f *fixture) countWrites(c *Controller) int {
 	return requests.Writes()
 }
 
-// awaitAnnouncedCondition waits until all Services with a name prefix have the condition Announced. The controller may write this condition later
-// than the addresses.
+// awaitAnnouncedCondition waits until all Services with a name prefix have the condition Announced.
+// The controller may write this condition later than the addresses.
 func (f *fixture) awaitAnnouncedCondition(prefix string) {
 	f.Helper()
 	f.await("the condition Announced of Services "+prefix, func() error {
@@ -89,8 +89,8 @@ func TestFailover(t *testing.T) {
 	f.checkNoConflicts()
 }
 
-// The leader is suspended, and resumes after another controller has become the leader. The old leader must not assign addresses that the
-// new leader has assigned.
+// The leader is suspended, and resumes after another controller has become the leader. The old
+// leader must not assign addresses that the new leader has assigned.
 func TestFrozenLeader(t *testing.T) {
 	const count = 400
 	f := newFixture(t)
@@ -130,7 +130,8 @@ func TestFrozenLeader(t *testing.T) {
 	f.awaitProcessed()
 }
 
-// checkAssignedOnce checks that each Service received exactly one address, and that all addresses differ.
+// checkAssignedOnce checks that each Service received exactly one address, and that all addresses
+// differ.
 func (f *fixture) checkAssignedOnce(services []*corev1.Service) {
 	f.Helper()
 	holders := map[string]string{}

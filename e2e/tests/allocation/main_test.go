@@ -27,7 +27,8 @@ var (
 	seed    = flag.Uint64("seed", 1, "seed of the tests that make random changes")
 )
 
-// All tests share an environment and a controller. Each test has its own Services, pools and address ranges.
+// All tests share an environment and a controller. Each test has its own Services, pools and
+// address ranges.
 var (
 	env           *Environment
 	controller    *Controller
@@ -71,7 +72,8 @@ func setUp(ctx context.Context, o lab.Options) error {
 	return err
 }
 
-// convertWithoutWebhook makes the API server convert BGPPeers itself. The API server cannot call the conversion webhook in this lab.
+// convertWithoutWebhook makes the API server convert BGPPeers itself. The API server cannot call
+// the conversion webhook in this lab.
 func convertWithoutWebhook(ctx context.Context) error {
 	const patch = `[{"op": "replace", "path": "/spec/conversion", "value": {"strategy": "None"}}]`
 	output, err := env.Lab.Kubectl(ctx, "patch", "crd", "bgppeers.metallb.io", "--type=json", "--patch="+patch).CombinedOutput()
@@ -123,8 +125,8 @@ func useSeparateEnvironment(t *testing.T, o lab.Options) {
 	}
 }
 
-// likeMetalLB holds flags that turn off two delays. A Service then immediately loses an address that is in no pool,
-// and a released address is immediately free.
+// likeMetalLB holds flags that turn off two delays. A Service then immediately loses an address
+// that is in no pool, and a released address is immediately free.
 var likeMetalLB = []string{"--pool-grace-period=0s", "--address-reuse-delay=0s"}
 
 // startController starts a controller and waits until it is ready.
@@ -167,7 +169,8 @@ func restartController(ctx context.Context, t *testing.T, stop func(*Controller)
 	replaceController(ctx, t, stop, betweenRuns, controllerKubeconfig)
 }
 
-// useController restarts the controller with other arguments, and restores the defaults at the end of the test.
+// useController restarts the controller with other arguments, and restores the defaults at the end
+// of the test.
 func useController(ctx context.Context, t *testing.T, kubeconfig string, args ...string) {
 	t.Helper()
 	replaceController(ctx, t, (*Controller).Stop, func() {}, kubeconfig, args...)
@@ -187,7 +190,8 @@ func replaceController(ctx context.Context, t *testing.T, stop func(*Controller)
 	controller = c
 }
 
-// begin returns the context for a test. Its timeout stops a test that hangs. If the test fails, the controller's log is printed.
+// begin returns the context for a test. Its timeout stops a test that hangs. If the test fails, the
+// controller's log is printed.
 func begin(t *testing.T) context.Context {
 	t.Helper()
 	from := controllerLog.length()

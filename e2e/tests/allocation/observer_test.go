@@ -98,7 +98,8 @@ func (o *serviceObserver) isDeleted(uid types.UID) bool {
 	return h != nil && h.deleted
 }
 
-// checkGain records a conflict if svc has just received an address that another Service has, and the two may not share it.
+// checkGain records a conflict if svc has just received an address that another Service has, and
+// the two may not share it.
 func (o *serviceObserver) checkGain(svc *corev1.Service, address string) {
 	for uid, h := range o.services {
 		other := h.versions[len(h.versions)-1].svc
@@ -141,7 +142,8 @@ func (o *serviceObserver) allConflicts() []string {
 	return slices.Clone(o.conflicts)
 }
 
-// addressHistory returns the addresses that a Service has had, in order. An empty string means that it had no address.
+// addressHistory returns the addresses that a Service has had, in order. An empty string means that
+// it had no address.
 func (o *serviceObserver) addressHistory(uid types.UID) []string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -154,8 +156,8 @@ func (o *serviceObserver) addressHistory(uid types.UID) []string {
 	return slices.Compact(all)
 }
 
-// changes returns how often the request of a Service (see sameRequest) has changed, plus how often its addresses have changed after the first
-// assignment.
+// changes returns how often the request of a Service (see sameRequest) has changed, plus how often
+// its addresses have changed after the first assignment.
 func (o *serviceObserver) changes(uid types.UID) int {
 	reassignments := max(0, len(o.addressHistory(uid))-2) // without "" and the first assignment
 	o.mu.Lock()
@@ -173,7 +175,8 @@ func (o *serviceObserver) changes(uid types.UID) int {
 	return reassignments + requests
 }
 
-// countWithAddress returns the number of Services whose name starts with prefix and that have an address.
+// countWithAddress returns the number of Services whose name starts with prefix and that have an
+// address.
 func (o *serviceObserver) countWithAddress(prefix string) int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -187,7 +190,8 @@ func (o *serviceObserver) countWithAddress(prefix string) int {
 	return count
 }
 
-// losses returns the times at which Services lost an address, although their request had not changed since the assignment.
+// losses returns the times at which Services lost an address, although their request had not
+// changed since the assignment.
 func (o *serviceObserver) losses() map[types.UID][]time.Time {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -202,9 +206,10 @@ func (o *serviceObserver) losses() map[types.UID][]time.Time {
 	return all
 }
 
-// lostWithoutRequest reports whether the last version lacks an address of the previous version, although the request has not changed since
-// the address was assigned. A request that was changed and then changed back counts as changed, because the controller may still react to the
-// temporary request.
+// lostWithoutRequest reports whether the last version lacks an address of the previous version,
+// although the request has not changed since the address was assigned. A request that was changed
+// and then changed back counts as changed, because the controller may still react to the temporary
+// request.
 func lostWithoutRequest(versions []version) bool {
 	now, before := versions[len(versions)-1].svc, versions[len(versions)-2].svc
 	for _, a := range addresses(before) {
@@ -228,7 +233,8 @@ func requestAnnotations(svc *corev1.Service) map[string]string {
 	return all
 }
 
-// resourceVersions returns the resource version of each existing Service. Every write changes the resource version.
+// resourceVersions returns the resource version of each existing Service. Every write changes the
+// resource version.
 func (o *serviceObserver) resourceVersions() map[types.UID]string {
 	o.mu.Lock()
 	defer o.mu.Unlock()

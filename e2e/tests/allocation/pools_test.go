@@ -16,7 +16,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// setNamespace creates a namespace or updates its labels. The namespace is not deleted after the test, because deletion is slow.
+// setNamespace creates a namespace or updates its labels. The namespace is not deleted after the
+// test, because deletion is slow.
 func (f *fixture) setNamespace(name string, labels map[string]string) {
 	f.Helper()
 	ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels}}
@@ -285,7 +286,8 @@ func TestPoolStatus(t *testing.T) {
 	})
 }
 
-// maxAvailable is the number of available addresses that the pool status shows for IPv6 ranges with 2⁶² or more addresses.
+// maxAvailable is the number of available addresses that the pool status shows for IPv6 ranges with
+// 2⁶² or more addresses.
 const maxAvailable = math.MaxInt64
 
 func (f *fixture) patchPoolStatus(pool, patch string) {

@@ -20,13 +20,15 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// proxy forwards requests of the controller to the API server, and injects faults. It adds the controller's token itself, because
-// the proxy serves plain HTTP, and client-go sends tokens only over TLS.
+// proxy forwards requests of the controller to the API server, and injects faults. It adds the
+// controller's token itself, because the proxy serves plain HTTP, and client-go sends tokens only
+// over TLS.
 type proxy struct {
 	server *http.Server
 	url    string
 
-	// watchDelay delays the watch of Services. failurePercent is the percentage of Service status writes that fail.
+	// watchDelay delays the watch of Services. failurePercent is the percentage of Service status
+	// writes that fail.
 	watchDelay     atomic.Int64
 	failurePercent atomic.Int64
 	failedWrites   atomic.Int64 // number of failed writes
@@ -81,7 +83,8 @@ func (p *proxy) serve(forward http.Handler, w http.ResponseWriter, r *http.Reque
 	p.fail(forward, w, r)
 }
 
-// fail answers a write with one of three errors, or forwards the write and closes the connection without an answer.
+// fail answers a write with one of three errors, or forwards the write and closes the connection
+// without an answer.
 func (p *proxy) fail(forward http.Handler, w http.ResponseWriter, r *http.Request) {
 	switch rand.IntN(4) {
 	case 0:

@@ -19,8 +19,8 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/herald"
 )
 
-// TestConcurrentUsers creates, changes and deletes Services from several goroutines, changes pools, and kills the controller
-// from time to time. The observer checks the result.
+// TestConcurrentUsers creates, changes and deletes Services from several goroutines, changes pools,
+// and kills the controller from time to time. The observer checks the result.
 func TestConcurrentUsers(t *testing.T) {
 	f := newFixture(t)
 	f.changePools(rand.New(rand.NewPCG(*seed, 0)))
@@ -157,8 +157,9 @@ func checkSharing(services []corev1.Service) error {
 	return nil
 }
 
-// checkLossesExplained checks the Services that lost an address although their request had not changed: each must have an event. The check
-// ignores losses before the last restart, because the killed controller may have written the status but not yet the event.
+// checkLossesExplained checks the Services that lost an address although their request had not
+// changed: each must have an event. The check ignores losses before the last restart, because the
+// killed controller may have written the status but not yet the event.
 func (f *fixture) checkLossesExplained(restarted time.Time) {
 	f.Helper()
 	for uid, moments := range observer.losses() {

@@ -16,8 +16,8 @@ import (
 // Requests contains the number of the controller's requests to the API server, by HTTP method.
 type Requests map[string]int
 
-// Writes returns the number of requests that change objects. It does not include POST: most POST requests create events, and
-// the others authenticate the client that reads these metrics.
+// Writes returns the number of requests that change objects. It does not include POST: most POST
+// requests create events, and the others authenticate the client that reads these metrics.
 func (r Requests) Writes() int { return r["PUT"] + r["PATCH"] + r["DELETE"] }
 
 // Since returns the requests that were sent since an earlier measurement.
@@ -37,11 +37,13 @@ const leaseWrites = "metallb_controller_lease_writes_total "
 // leaseRenewals is the key under which a Requests map stores the value of the metric leaseWrites.
 const leaseRenewals = "renewals"
 
-// The pattern excludes requests without an answer, which have the code <error>. Most of those requests were never sent.
+// The pattern excludes requests without an answer, which have the code <error>. Most of those
+// requests were never sent.
 var requestMetric = regexp.MustCompile(`^rest_client_requests_total\{code="\d+",.*method="([A-Z]+)".*\} (.+)$`)
 
-// Requests reads client-go's counters from the controller's metrics, and subtracts the Lease renewals. The Lease may be renewed while
-// the counters are read, so the method reads them again until two consecutive reads show the same PUT and renewal counts.
+// Requests reads client-go's counters from the controller's metrics, and subtracts the Lease
+// renewals. The Lease may be renewed while the counters are read, so the method reads them again
+// until two consecutive reads show the same PUT and renewal counts.
 func (c *Controller) Requests(ctx context.Context) (Requests, error) {
 	before, err := c.requests(ctx)
 	for err == nil {

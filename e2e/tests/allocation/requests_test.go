@@ -175,7 +175,8 @@ func TestRequestedPools(t *testing.T) {
 			f.updateService(svc, touch)
 			f.awaitProcessed()
 		}
-		// Events are written in order, so when the event of a later Service exists, all earlier events exist too.
+		// Events are written in order, so when the event of a later Service exists, all earlier
+		// events exist too.
 		later := f.createService("after-deprecated", fromPool("second"))
 		f.awaitEvent(later, corev1.EventTypeNormal, "IPAllocated", "10.3.1.1")
 		if n := f.countEvents(svc, "deprecatedAnnotation"); n != 1 {

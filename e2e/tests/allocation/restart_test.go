@@ -50,7 +50,8 @@ func TestRestartWritesNothing(t *testing.T) {
 	}
 }
 
-// awaitNoRequests waits until the controller sends no more writes. The controller writes pool statuses one second after Service statuses.
+// awaitNoRequests waits until the controller sends no more writes. The controller writes pool
+// statuses one second after Service statuses.
 func (f *fixture) awaitNoRequests() {
 	f.Helper()
 	last := -1
@@ -97,7 +98,8 @@ func TestKillDuringBurst(t *testing.T) {
 	f.checkNoConflicts()
 }
 
-// checkCountWithAddress returns an error if fewer than count Services with this name prefix have an address.
+// checkCountWithAddress returns an error if fewer than count Services with this name prefix have an
+// address.
 func checkCountWithAddress(count int, prefix string) error {
 	if served := observer.countWithAddress(prefix); served < count {
 		return fmt.Errorf("%d Services have an address", served)

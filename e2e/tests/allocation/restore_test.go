@@ -11,7 +11,8 @@ import (
 
 const lastAddresses = "herald-lb.io/last-addresses"
 
-// The Services come back in reverse order, with their annotations but no status, after one pool and before the other.
+// The Services come back in reverse order, with their annotations but no status, after one pool and
+// before the other.
 func TestARestoreKeepsTheAddresses(t *testing.T) {
 	f := newFixture(t)
 	first, second := ranges("10.57.0.0/31"), ranges("10.57.1.0/29", "fd57::/64")

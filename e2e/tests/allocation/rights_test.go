@@ -13,7 +13,8 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/herald"
 )
 
-// metallbRoles are the roles of MetalLB's controller. For the status of Services and pools, they allow the verb update, but not patch.
+// metallbRoles are the roles of MetalLB's controller. For the status of Services and pools, they
+// allow the verb update, but not patch.
 const metallbRoles = `
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

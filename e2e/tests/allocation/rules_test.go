@@ -28,8 +28,9 @@ type apiTestCase struct {
 	object *unstructured.Unstructured
 }
 
-// TestSchemaValidation runs the test cases of package api against a real API server. The test is in this package because here the
-// API server calls no webhook. Herald's webhook would reject the test objects, which are outside Herald's namespace.
+// TestSchemaValidation runs the test cases of package api against a real API server. The test is in
+// this package because here the API server calls no webhook. Herald's webhook would reject the test
+// objects, which are outside Herald's namespace.
 func TestSchemaValidation(t *testing.T) {
 	ctx := begin(t)
 	if err := env.Lab.Apply(ctx, "{apiVersion: v1, kind: Namespace, metadata: {name: "+rulesNamespace+"}}"); err != nil {
@@ -64,7 +65,8 @@ func resource(objects dynamic.Interface, obj *unstructured.Unstructured) dynamic
 	return objects.Resource(schema.GroupVersionResource{Group: kind.Group, Version: kind.Version, Resource: plural}).Namespace(rulesNamespace)
 }
 
-// store creates or updates an object, and then updates its status in a separate request. Unknown fields are an error.
+// store creates or updates an object, and then updates its status in a separate request. Unknown
+// fields are an error.
 func store(ctx context.Context, kind dynamic.ResourceInterface, obj *unstructured.Unstructured) error {
 	status := obj.Object["status"]
 	stored, err := kind.Create(ctx, obj, metav1.CreateOptions{FieldValidation: metav1.FieldValidationStrict})

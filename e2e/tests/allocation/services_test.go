@@ -41,7 +41,8 @@ func requestLoadBalancerIP(address string) option {
 
 func withType(t corev1.ServiceType) option { return func(svc *corev1.Service) { svc.Spec.Type = t } }
 
-// defaultNodePorts clears allocateLoadBalancerNodePorts, which newService sets. The field is valid only for the type LoadBalancer.
+// defaultNodePorts clears allocateLoadBalancerNodePorts, which newService sets. The field is valid
+// only for the type LoadBalancer.
 func defaultNodePorts(svc *corev1.Service) { svc.Spec.AllocateLoadBalancerNodePorts = nil }
 
 func port(number int32) option {
@@ -71,7 +72,8 @@ var (
 	preferDualStack = families(corev1.IPFamilyPolicyPreferDualStack)
 )
 
-// newService returns a Service of type LoadBalancer without node ports, because a cluster has only a limited number of node ports.
+// newService returns a Service of type LoadBalancer without node ports, because a cluster has only
+// a limited number of node ports.
 func newService(name string, options ...option) *corev1.Service {
 	no := false
 	svc := &corev1.Service{

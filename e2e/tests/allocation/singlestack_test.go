@@ -10,8 +10,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// In a single-stack cluster a Service has one cluster IP and can use only one external address. The API server rejects Services
-// with RequireDualStack.
+// In a single-stack cluster a Service has one cluster IP and can use only one external address. The
+// API server rejects Services with RequireDualStack.
 func TestPreferDualStackInSingleStackCluster(t *testing.T) {
 	useSeparateEnvironment(t, lab.Options{Name: *labName + "1", Families: lab.IPv4Only})
 	f := newFixture(t)

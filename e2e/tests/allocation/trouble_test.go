@@ -13,8 +13,8 @@ import (
 	"k8s.io/client-go/tools/clientcmd/api"
 )
 
-// useProxy connects the controller to the API server through a proxy for the duration of a test. The proxy delays the watch of
-// Services and makes a percentage of the status writes fail.
+// useProxy connects the controller to the API server through a proxy for the duration of a test.
+// The proxy delays the watch of Services and makes a percentage of the status writes fail.
 func (f *fixture) useProxy(watchDelay time.Duration, failurePercent int64) *proxy {
 	f.Helper()
 	p, err := startProxy(f.ctx, env)
@@ -42,7 +42,8 @@ func TestDelayedWatch(t *testing.T) {
 	waiting := f.createService("waiting")
 	f.awaitFailure(waiting, "AllocationFailed", "lagging")
 
-	// The controller receives these changes, and the status writes that they cause, only after the watch delay.
+	// The controller receives these changes, and the status writes that they cause, only after the
+	// watch delay.
 	changed := f.updateService(all[3], withLabel("touched", "yes"), port(8080))
 	f.updateService(all[4], ipv4)
 	f.deleteService(all[5])

@@ -19,7 +19,8 @@ import (
 func TestWebhookFlags(t *testing.T) {
 	const (
 		defaultName = "metallb-webhook-service.metallb-system.svc"
-		// The controller's Role allows updates only to the Secret with the default name. A test case with another Secret needs admin permissions.
+		// The controller's Role allows updates only to the Secret with the default name. A test
+		// case with another Secret needs admin permissions.
 		admin = true
 	)
 	f := newFixture(t)
@@ -54,8 +55,8 @@ func TestWebhookFlags(t *testing.T) {
 	}
 }
 
-// webhookCertificate returns the DNS name of the webhook's certificate and the negotiated protocol, or empty strings if the
-// webhook is disabled.
+// webhookCertificate returns the DNS name of the webhook's certificate and the negotiated protocol,
+// or empty strings if the webhook is disabled.
 func (f *fixture) webhookCertificate() (name, protocol string) {
 	f.Helper()
 	connection, err := env.Lab.Dial(f.ctx, lab.Client, "tcp", "127.0.0.1:9443")

@@ -90,7 +90,8 @@ func TestAFirewallThatBeginsToDropGossipMovesNothing(t *testing.T) {
 	}
 }
 
-// Each node has elected itself behind a blocked switch port, and gossip does not work afterwards either.
+// Each node has elected itself behind a blocked switch port, and gossip does not work afterwards
+// either.
 func TestLoneOwnersFindOneOwner(t *testing.T) {
 	s := newSite(t, ipv4)
 	for _, node := range s.nodes {

@@ -53,7 +53,8 @@ func TestTheAddressFollowsTheAPIServers(t *testing.T) {
 	})
 }
 
-// The members renew their rules every second. That must not disturb the kubelets, not even for a moment.
+// The members renew their rules every second. That must not disturb the kubelets, not even for a
+// moment.
 func TestClientsOnAllNodesReachOnlyTheOwner(t *testing.T) {
 	s, owner := running(t, ipv4)
 	s.staysFor(s.nodes, owner, func() { time.Sleep(4 * time.Second) }) // several renewals
@@ -62,7 +63,8 @@ func TestClientsOnAllNodesReachOnlyTheOwner(t *testing.T) {
 func TestANodeThatReturnsLeavesTheAddressWhereItIs(t *testing.T) {
 	for name, fault := range map[string]struct {
 		begin, end func(*site, lab.Host)
-		// isolated means that the node cannot tell whether it is the last one, and so goes on delivering its own packets.
+		// isolated means that the node cannot tell whether it is the last one, and so goes on
+		// delivering its own packets.
 		isolated bool
 	}{
 		"member killed":  {begin: func(s *site, n lab.Host) { s.stopMember(n, syscall.SIGKILL) }, end: func(s *site, n lab.Host) { s.startMember(n, secret) }},
@@ -160,7 +162,8 @@ func TestTheLastNodeKeepsAnswering(t *testing.T) {
 	s.awaitOwner(herald.Only(last))
 }
 
-// The kernel refuses connections between the moment at which the API server closes its port and the handover.
+// The kernel refuses connections between the moment at which the API server closes its port and the
+// handover.
 func TestAClosedPortRefusesOnlyIfNoOtherNodeCanServe(t *testing.T) {
 	bothFamilies(t, func(t *testing.T, address netip.Addr) {
 		s, owner := running(t, address)
@@ -188,7 +191,8 @@ func TestAClosedPortRefusesOnlyIfNoOtherNodeCanServe(t *testing.T) {
 	})
 }
 
-// The client sends to the next owner too early, as the old owner does when it forwards the last packets.
+// The client sends to the next owner too early, as the old owner does when it forwards the last
+// packets.
 func TestAConnectionThatPassedTheNextOwnerSucceeds(t *testing.T) {
 	s, old := running(t, ipv4)
 	next := s.others(old)[0]

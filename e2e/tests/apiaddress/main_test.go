@@ -1,7 +1,7 @@
 //go:build e2e
 
-// These tests run the members for the address of the API server on hosts without a cluster. A small HTTPS server stands in for each API server.
-// The suite "kubeadm" has the real ones.
+// These tests run the members for the address of the API server on hosts without a cluster. A small
+// HTTPS server stands in for each API server. The suite "kubeadm" has the real ones.
 package apiaddress
 
 import (
@@ -36,7 +36,8 @@ func TestMain(m *testing.M) {
 	herald.RunTestMain(func(context.Context) (int, error) { return m.Run(), nil })
 }
 
-// site is a lab with three nodes. Port 80 of each tells the name of the node and the address of the client.
+// site is a lab with three nodes. Port 80 of each tells the name of the node and the address of the
+// client.
 type site struct {
 	*lab.Lab
 	t       *testing.T
@@ -166,7 +167,8 @@ func (s *site) check(from lab.Host, path, want string) error {
 	return err
 }
 
-// stays runs a function, and then waits for longer than a burst of gratuitous frames. All that time, the client must reach only the owner.
+// stays runs a function, and then waits for longer than a burst of gratuitous frames. All that
+// time, the client must reach only the owner.
 func (s *site) stays(owner lab.Host, during func()) {
 	s.t.Helper()
 	s.staysFor([]lab.Host{lab.Client}, owner, during)

@@ -14,7 +14,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab/router"
 )
 
-// TestAdvertisementFields checks the routes of a BGPAdvertisement over an external session (FRR) and an internal one (BIRD).
+// TestAdvertisementFields checks the routes of a BGPAdvertisement over an external session (FRR)
+// and an internal one (BIRD).
 func TestAdvertisementFields(t *testing.T) {
 	type row struct {
 		name     string
@@ -114,8 +115,8 @@ func checkMED(r router.Route, wanted *uint32) error {
 	return nil
 }
 
-// checkPrepended checks the AS path. Over an external session, the path must contain the nodes' ASN the given number of times.
-// Over an internal session, the path must be empty.
+// checkPrepended checks the AS path. Over an external session, the path must contain the nodes' ASN
+// the given number of times. Over an internal session, the path must be empty.
 func checkPrepended(r router.Route, external bool, times int) error {
 	var wanted []uint32
 	if external {
@@ -138,8 +139,9 @@ func TestAggregateRemainsUntilTheLastServiceIsDeleted(t *testing.T) {
 	awaitRoutes(ctx, t, frr, aggregate, nil, anyRoute)
 }
 
-// checkRouteRemains checks that an earlier change does not remove the route. It adds and removes a marker route. The speakers process
-// changes in order, so when the marker route appears, they have also processed the earlier change.
+// checkRouteRemains checks that an earlier change does not remove the route. It adds and removes a
+// marker route. The speakers process changes in order, so when the marker route appears, they have
+// also processed the earlier change.
 func checkRouteRemains(ctx context.Context, t *testing.T, r bgpRouter, prefix netip.Prefix) {
 	t.Helper()
 	marker := service(ctx, t, "marker")
@@ -175,7 +177,8 @@ func TestAdvertisementSelectors(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			ctx := testContext(t)
 			create(ctx, t, bgpAdvertisement("selected", row.spec...))
-			// When the marker route appears, the speakers have also processed the advertisement "selected", so the test can check its routes.
+			// When the marker route appears, the speakers have also processed the advertisement
+			// "selected", so the test can check its routes.
 			create(ctx, t, bgpAdvertisement("marker", "serviceSelectors: [{matchLabels: {tier: marker}}]"))
 			for r, from := range map[bgpRouter][]netip.Addr{frr: row.frr, bird: row.bird} {
 				awaitRoutes(ctx, t, r, hostPrefix(marker[0]), nodeAddresses(), anyRoute)

@@ -41,7 +41,8 @@ const (
 	neighborSignaledDown = "Neighbor Signaled Session Down"
 )
 
-// TestBFDProfile unplugs the router's cable for each profile. Without BFD, the BGP session would end only after the hold time of 90 s.
+// TestBFDProfile unplugs the router's cable for each profile. Without BFD, the BGP session would
+// end only after the hold time of 90 s.
 func TestBFDProfile(t *testing.T) {
 	passive := fastBFD
 	passive.Passive = true
@@ -66,7 +67,8 @@ func TestBFDProfile(t *testing.T) {
 	}
 }
 
-// unplugRouter unplugs the router's cable, waits until BFD detects the failure, and plugs the cable in again.
+// unplugRouter unplugs the router's cable, waits until BFD detects the failure, and plugs the cable
+// in again.
 func unplugRouter(ctx context.Context, t *testing.T, r lab.Host, peer string) {
 	t.Helper()
 	t.Cleanup(func() { must.Succeed(t, cluster.CableIn(context.Background(), r)) })
@@ -77,7 +79,8 @@ func unplugRouter(ctx context.Context, t *testing.T, r lab.Host, peer string) {
 	awaitState(ctx, t, "node1", peer, isEstablishedWithBFD)
 }
 
-// TestBFDDaemonDies checks that the BGP session ends when the router's BFD daemon dies, although its BGP daemon still works.
+// TestBFDDaemonDies checks that the BGP session ends when the router's BFD daemon dies, although
+// its BGP daemon still works.
 func TestBFDDaemonDies(t *testing.T) {
 	ctx := testContext(t)
 	create(ctx, t, bfdProfile("fast", ""))
@@ -109,8 +112,8 @@ func TestBFDStrict(t *testing.T) {
 	awaitState(ctx, t, "node1", "strict", isEstablishedWithBFD)
 }
 
-// TestBFDAdminDown checks that the BGP session stays up when the router signals the BFD state AdminDown. This state does not mean that the
-// path is down (RFC 5882, section 3.2).
+// TestBFDAdminDown checks that the BGP session stays up when the router signals the BFD state
+// AdminDown. This state does not mean that the path is down (RFC 5882, section 3.2).
 func TestBFDAdminDown(t *testing.T) {
 	ctx := testContext(t)
 	slow := router.BFD{Interval: 100 * time.Millisecond, Multiplier: 100} // a busy machine must not end the session
@@ -131,7 +134,8 @@ func TestBFDAdminDown(t *testing.T) {
 	})
 }
 
-// TestBFDEcho checks that echo packets detect a router that does not forward packets. BIRD does not support echo.
+// TestBFDEcho checks that echo packets detect a router that does not forward packets. BIRD does not
+// support echo.
 func TestBFDEcho(t *testing.T) {
 	ctx := testContext(t)
 	create(ctx, t, bfdProfile("echo", "echoMode: true, echoInterval: 50"))
@@ -152,8 +156,9 @@ func TestBFDEcho(t *testing.T) {
 	awaitState(ctx, t, "node1", "echo", isEstablishedWithBFD)
 }
 
-// TestBFDMultiHop uses routers behind other routers (RFC 5883). BIRD sends packets with a TTL of 64, so they arrive with a TTL of 63. The
-// default of minimumTtl is 254, so the BFDProfile for BIRD needs another value.
+// TestBFDMultiHop uses routers behind other routers (RFC 5883). BIRD sends packets with a TTL of
+// 64, so they arrive with a TTL of 63. The default of minimumTtl is 254, so the BFDProfile for BIRD
+// needs another value.
 func TestBFDMultiHop(t *testing.T) {
 	farFRR, farBIRD := router.NewFRR(cluster, lab.Far), router.NewBIRD(cluster, lab.Far2)
 	t.Cleanup(func() { must.Succeed(t, errors.Join(farFRR.Kill(), farBIRD.Kill())) })

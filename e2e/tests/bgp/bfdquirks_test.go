@@ -15,7 +15,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab/router"
 )
 
-// patientBFD and patientProfile detect a failure after 3 s, so that a busy machine does not end a session.
+// patientBFD and patientProfile detect a failure after 3 s, so that a busy machine does not end a
+// session.
 var patientBFD = router.BFD{Interval: 100 * time.Millisecond, Multiplier: 30}
 
 const patientProfile = `apiVersion: metallb.io/v1beta1
@@ -23,7 +24,8 @@ kind: BFDProfile
 metadata: {name: patient}
 spec: {transmitInterval: 100, receiveInterval: 100, detectMultiplier: 30}`
 
-// TestBFDWithTTLSecurity shows that routers disagree: with TTL security, BIRD uses single-hop BFD, and FRR uses multihop BFD.
+// TestBFDWithTTLSecurity shows that routers disagree: with TTL security, BIRD uses single-hop BFD,
+// and FRR uses multihop BFD.
 func TestBFDWithTTLSecurity(t *testing.T) {
 	ctx := testContext(t)
 	create(ctx, t, patientProfile)
@@ -48,7 +50,8 @@ func TestBFDWithTTLSecurity(t *testing.T) {
 	unplugRouter(ctx, t, lab.Router, "ttl-frr")
 }
 
-// TestBFDStrictWithTTLSecurity shows that FRR starts multihop BFD before BGP only if it has an update-source.
+// TestBFDStrictWithTTLSecurity shows that FRR starts multihop BFD before BGP only if it has an
+// update-source.
 func TestBFDStrictWithTTLSecurity(t *testing.T) {
 	ctx, own := testContext(t), lab.AddressesOf(lab.Router).V4
 	create(ctx, t, patientProfile)
@@ -75,8 +78,8 @@ func awaitFRRBFD(ctx context.Context, t *testing.T, condition func(router.BFDSes
 	})
 }
 
-// TestBFDWithoutEchoPackets uses a router that sends echo packets, and a node whose firewall drops them. The router ends the session
-// again and again, until echoInterval 0 tells it to send none.
+// TestBFDWithoutEchoPackets uses a router that sends echo packets, and a node whose firewall drops
+// them. The router ends the session again and again, until echoInterval 0 tells it to send none.
 func TestBFDWithoutEchoPackets(t *testing.T) {
 	ctx := testContext(t)
 	addRules(ctx, t, "node1", "table inet filter { chain in { type filter hook prerouting priority 0; udp dport 3785 drop; }; }")
@@ -96,7 +99,8 @@ func TestBFDWithoutEchoPackets(t *testing.T) {
 	})
 }
 
-// addRules loads nftables rules on a host. They must be in the table "inet filter", which is deleted after the test.
+// addRules loads nftables rules on a host. They must be in the table "inet filter", which is
+// deleted after the test.
 func addRules(ctx context.Context, t *testing.T, host lab.Host, rules string) {
 	t.Helper()
 	execIn(ctx, t, host, "nft", rules)

@@ -17,7 +17,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab/router"
 )
 
-// TestServiceCondition checks the condition metallb.io/Announced of a Service while the router stops and starts again.
+// TestServiceCondition checks the condition metallb.io/Announced of a Service while the router
+// stops and starts again.
 func TestServiceCondition(t *testing.T) {
 	ctx := testContext(t)
 	create(ctx, t, bgpAdvertisement("conditions"))
@@ -51,7 +52,8 @@ func awaitCondition(ctx context.Context, t *testing.T, prefix string, texts ...s
 	awaitConditionOf(ctx, t, "conditions", "metallb.io/Announced", prefix, texts...)
 }
 
-// awaitConditionOf waits until a condition of a Service, formatted as "status reason message", starts with the prefix and contains all texts.
+// awaitConditionOf waits until a condition of a Service, formatted as "status reason message",
+// starts with the prefix and contains all texts.
 func awaitConditionOf(ctx context.Context, t *testing.T, service, condition, prefix string, texts ...string) {
 	t.Helper()
 	await(ctx, t, fmt.Sprintf("the condition %q", prefix), func(ctx context.Context) error {

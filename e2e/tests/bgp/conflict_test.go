@@ -14,8 +14,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// TestConflictingAdvertisements creates two advertisements with different localPrefs. A Service that is selected by both is not
-// advertised. Other Services are still advertised.
+// TestConflictingAdvertisements creates two advertisements with different localPrefs. A Service
+// that is selected by both is not advertised. Other Services are still advertised.
 func TestConflictingAdvertisements(t *testing.T) {
 	ctx := testContext(t)
 	peerWithAllNodes(ctx, t, frr, "frr")

@@ -17,9 +17,10 @@ import (
 	"github.com/herald-lb/herald/e2e/lab/router"
 )
 
-// TestConflictingSession runs a leftover FRR on node1. This FRR has a session with the router, so Herald reports a conflict, and connects only
-// after the leftover FRR has gone and the speaker has restarted. The router always has a route through the other nodes.
-// With graceful restart, the router also keeps the route through node1.
+// TestConflictingSession runs a leftover FRR on node1. This FRR has a session with the router, so
+// Herald reports a conflict, and connects only after the leftover FRR has gone and the speaker has
+// restarted. The router always has a route through the other nodes. With graceful restart, the
+// router also keeps the route through node1.
 func TestConflictingSession(t *testing.T) {
 	stop := func(ctx context.Context, f *router.FRR) error { return f.Stop(ctx) }
 	kill := func(_ context.Context, f *router.FRR) error { return f.Kill() }
@@ -75,7 +76,8 @@ func startLeftoverFRR(ctx context.Context, t *testing.T, node lab.Host, prefix n
 	if graceful {
 		extra = slices.Insert(extra, 1, " bgp graceful-restart preserve-fw-state", fmt.Sprintf(" neighbor %s graceful-restart", routerAddress))
 	}
-	// FRR aborts if the port is in use. A speaker keeps it for a moment after the sessions of an earlier test.
+	// FRR aborts if the port is in use. A speaker keeps it for a moment after the sessions of an
+	// earlier test.
 	must.Succeed(t, herald.Await(ctx, "the BFD ports to be free", func(ctx context.Context) error {
 		sockets, err := cluster.Exec(ctx, node, "ss", "--udp", "--listening", "--no-header", "sport = :3784 or sport = :3785 or sport = :4784")
 		if err == nil && sockets != "" {

@@ -18,7 +18,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab/router"
 )
 
-// Two edits in a row restart the sessions. Each router has a route at all times, and the operator hears of the restarts before and after.
+// Two edits in a row restart the sessions. Each router has a route at all times, and the operator
+// hears of the restarts before and after.
 func TestNodesTakeTurnsAfterAnEdit(t *testing.T) {
 	ctx := testContext(t)
 	create(ctx, t, bgpAdvertisement("turns"))
@@ -53,7 +54,8 @@ func TestNodesTakeTurnsAfterAnEdit(t *testing.T) {
 	})
 }
 
-// A patch turns on graceful restart. After that, neither an edit nor a new password in the Secret breaks a connection.
+// A patch turns on graceful restart. After that, neither an edit nor a new password in the Secret
+// breaks a connection.
 func TestEditsWithGracefulRestart(t *testing.T) {
 	ctx := testContext(t)
 	create(ctx, t, bgpAdvertisement("graceful-edits"))
@@ -91,7 +93,8 @@ func TestEditsWithGracefulRestart(t *testing.T) {
 	})
 }
 
-// The router ends all sessions when it gets a new password. No node then waits for its turn, so none has a restart to report.
+// The router ends all sessions when it gets a new password. No node then waits for its turn, so
+// none has a restart to report.
 func TestTheRouterGetsTheNewPasswordFirst(t *testing.T) {
 	forEachRouter(t, func(ctx context.Context, t *testing.T, r bgpRouter, name string) {
 		name = "first-" + name
@@ -147,8 +150,8 @@ func isNotEstablished(s sessionState) error {
 	return checkEqual("established flag", s.BGPStatus == "Established", false)
 }
 
-// watchRoute watches the kernel of a router. The result reports an error if the IPv4 route has been deleted since. A change of its next hops
-// only replaces the route.
+// watchRoute watches the kernel of a router. The result reports an error if the IPv4 route has been
+// deleted since. A change of its next hops only replaces the route.
 func watchRoute(t *testing.T, r bgpRouter, address netip.Addr) (routeExisted func() error) {
 	t.Helper()
 	watch := must.Get(router.WatchKernelRoutes(cluster, r.Host()))(t)
@@ -163,7 +166,8 @@ func watchRoute(t *testing.T, r bgpRouter, address netip.Addr) (routeExisted fun
 	}
 }
 
-// openThrough opens connections from the client behind a router, as soon as the router has routes from all nodes.
+// openThrough opens connections from the client behind a router, as soon as the router has routes
+// from all nodes.
 func openThrough(ctx context.Context, t *testing.T, r bgpRouter, address netip.Addr) *herald.Connections {
 	t.Helper()
 	far := map[lab.Host]lab.Host{lab.Router: lab.Far, lab.Router2: lab.Far2}[r.Host()]

@@ -75,7 +75,8 @@ func checkUnaffected(ctx context.Context, t *testing.T, before router.Session, r
 	}
 }
 
-// TestMillionRoutesReceived checks that the speaker does not store the routes that it receives from a router.
+// TestMillionRoutesReceived checks that the speaker does not store the routes that it receives from
+// a router.
 func TestMillionRoutesReceived(t *testing.T) {
 	ctx := testContext(t)
 	configure(ctx, t, frr, router.Neighbour{Address: node1.V4, ASN: nodesASN})

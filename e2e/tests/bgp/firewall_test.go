@@ -19,13 +19,15 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// statefulFirewall drops packets that fit no connection. It sends no ICMP redirects, with which clients would bypass it.
+// statefulFirewall drops packets that fit no connection. It sends no ICMP redirects, with which
+// clients would bypass it.
 const statefulFirewall = `table inet filter {
 	chain forward { type filter hook forward priority filter; ct state invalid counter drop; }
 	chain output { type filter hook output priority filter; icmp type redirect drop; icmpv6 type nd-redirect drop; }
 }`
 
-// TestStatefulFirewall reproduces the problem in the section "Stateful firewalls" of the manual, and runs its remedies.
+// TestStatefulFirewall reproduces the problem in the section "Stateful firewalls" of the manual,
+// and runs its remedies.
 func TestStatefulFirewall(t *testing.T) {
 	ctx := testContext(t)
 	remedies := commandsOfPitfall(t, "Stateful firewalls", 2)
@@ -66,7 +68,8 @@ func TestStatefulFirewall(t *testing.T) {
 	}
 }
 
-// checkHangs checks that a connection opens but gets no answer, and that the firewall drops its packets.
+// checkHangs checks that a connection opens but gets no answer, and that the firewall drops its
+// packets.
 func checkHangs(ctx context.Context, t *testing.T, client lab.Host, address netip.Addr) {
 	t.Helper()
 	if _, err := askTwice(ctx, client, address, 3*time.Second); !errors.Is(err, os.ErrDeadlineExceeded) {
@@ -78,7 +81,8 @@ func checkHangs(ctx context.Context, t *testing.T, client lab.Host, address neti
 	}
 }
 
-// askTwice sends two requests over one connection, with a pause between them. It returns the client address that the pod sees.
+// askTwice sends two requests over one connection, with a pause between them. It returns the client
+// address that the pod sees.
 func askTwice(ctx context.Context, client lab.Host, address netip.Addr, timeout time.Duration) (netip.Addr, error) {
 	conn, err := cluster.DialFrom(client)(ctx, "tcp", netip.AddrPortFrom(address, 80).String())
 	if err != nil {

@@ -35,8 +35,8 @@ const (
 	nodesASN  = 64512
 )
 
-// testContext returns a context with a long timeout, which expires only if the test hangs. If the test fails, the state of the cluster is
-// logged.
+// testContext returns a context with a long timeout, which expires only if the test hangs. If the
+// test fails, the state of the cluster is logged.
 func testContext(t *testing.T) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
@@ -50,7 +50,8 @@ func testContext(t *testing.T) context.Context {
 	return ctx
 }
 
-// logState logs Herald's objects, the Services, and the logs of the speakers since the start of the test.
+// logState logs Herald's objects, the Services, and the logs of the speakers since the start of the
+// test.
 func logState(t *testing.T, since time.Time) {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
@@ -156,7 +157,8 @@ func onNode(node lab.Host) string {
 	return fmt.Sprintf("nodeSelectors: [{matchLabels: {kubernetes.io/hostname: %s}}]", node)
 }
 
-// bgpAdvertisement returns a BGPAdvertisement. The options are lines of its spec. By default the advertisement selects the pool "routed".
+// bgpAdvertisement returns a BGPAdvertisement. The options are lines of its spec. By default the
+// advertisement selects the pool "routed".
 func bgpAdvertisement(name string, options ...string) string {
 	if !slices.ContainsFunc(options, func(o string) bool { return strings.HasPrefix(o, "ipAddressPool") }) {
 		options = append([]string{"ipAddressPools: [routed]"}, options...)
@@ -164,7 +166,8 @@ func bgpAdvertisement(name string, options ...string) string {
 	return fmt.Sprintf("apiVersion: metallb.io/v1beta1\nkind: BGPAdvertisement\nmetadata: {name: %s}\nspec:\n  %s\n", name, strings.Join(options, "\n  "))
 }
 
-// service creates a dual-stack Service, and deletes it after the test. It returns the addresses, IPv4 first.
+// service creates a dual-stack Service, and deletes it after the test. It returns the addresses,
+// IPv4 first.
 func service(ctx context.Context, t *testing.T, name string, options ...func(*corev1.Service)) []netip.Addr {
 	t.Helper()
 	policy := corev1.IPFamilyPolicyRequireDualStack
@@ -238,7 +241,8 @@ type bgpRouter interface {
 	Routes(context.Context) ([]router.Route, error)
 }
 
-// forEachRouter runs a test with both routers in parallel. The test can use the router's name to name its objects.
+// forEachRouter runs a test with both routers in parallel. The test can use the router's name to
+// name its objects.
 func forEachRouter(t *testing.T, test func(ctx context.Context, t *testing.T, r bgpRouter, name string)) {
 	for name, r := range map[string]bgpRouter{"frr": frr, "bird": bird} {
 		t.Run(name, func(t *testing.T) {
@@ -254,7 +258,8 @@ func configure(ctx context.Context, t *testing.T, r bgpRouter, neighbours ...rou
 	must.Succeed(t, r.Configure(ctx, router.Config{ASN: routerASN, Neighbours: neighbours}))
 }
 
-// peerWithAllNodes configures the router and creates the BGPPeer, and waits for a session with each node.
+// peerWithAllNodes configures the router and creates the BGPPeer, and waits for a session with each
+// node.
 func peerWithAllNodes(ctx context.Context, t *testing.T, r bgpRouter, name string, options ...string) {
 	t.Helper()
 	configure(ctx, t, r, router.NodeNeighbours(cluster, router.Neighbour{ASN: nodesASN, DualStack: true})...)
@@ -267,7 +272,8 @@ func peerWithAllNodes(ctx context.Context, t *testing.T, r bgpRouter, name strin
 
 func established(router.Session) error { return nil }
 
-// awaitSession waits until the router has an established session with the neighbour, and the check succeeds.
+// awaitSession waits until the router has an established session with the neighbour, and the check
+// succeeds.
 func awaitSession(ctx context.Context, t *testing.T, r bgpRouter, neighbour netip.Addr, check func(router.Session) error) (s router.Session) {
 	t.Helper()
 	await(ctx, t, fmt.Sprintf("the session of %s with %s", r.Host(), neighbour), func(ctx context.Context) error {
@@ -283,7 +289,8 @@ func awaitSession(ctx context.Context, t *testing.T, r bgpRouter, neighbour neti
 	return s
 }
 
-// awaitRoutes waits until exactly these neighbours advertise the prefix to the router, and the check succeeds for each route.
+// awaitRoutes waits until exactly these neighbours advertise the prefix to the router, and the
+// check succeeds for each route.
 func awaitRoutes(ctx context.Context, t *testing.T, r bgpRouter, prefix netip.Prefix, from []netip.Addr, check func(router.Route) error) {
 	t.Helper()
 	var senders []string
@@ -309,8 +316,8 @@ func awaitRoutes(ctx context.Context, t *testing.T, r bgpRouter, prefix netip.Pr
 	})
 }
 
-// scriptedAddress returns an address for a scripted router on the host "client". Each router needs its own address, because the sessions of a node
-// must have different peer addresses.
+// scriptedAddress returns an address for a scripted router on the host "client". Each router needs
+// its own address, because the sessions of a node must have different peer addresses.
 func scriptedAddress(n int) netip.Addr { return netip.AddrFrom4([4]byte{192, 168, 10, byte(100 + n)}) }
 
 // addScriptedAddresses adds the addresses of the scripted routers to the host "client".

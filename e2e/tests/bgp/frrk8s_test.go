@@ -24,7 +24,8 @@ import (
 //go:embed testdata/frr-k8s.yaml
 var frrK8s string
 
-// TestRetireFRRK8s runs the commands from the website's migration page, and checks that no route and no connection is lost.
+// TestRetireFRRK8s runs the commands from the website's migration page, and checks that no route
+// and no connection is lost.
 func TestRetireFRRK8s(t *testing.T) {
 	ctx := testContext(t)
 	configure(ctx, t, frr, router.NodeNeighbours(cluster, router.Neighbour{ASN: nodesASN, DualStack: true})...)

@@ -11,7 +11,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// With PreferSameNode, the routes of nodes without a pod are backups. BIRD ignores GRACEFUL_SHUTDOWN, and must still prefer them to an unfit node.
+// With PreferSameNode, the routes of nodes without a pod are backups. BIRD ignores
+// GRACEFUL_SHUTDOWN, and must still prefer them to an unfit node.
 func TestTheLastChoiceLosesToBackups(t *testing.T) {
 	ctx := testContext(t)
 	peerWithAllNodes(ctx, t, bird, "bird")

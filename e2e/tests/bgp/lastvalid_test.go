@@ -21,8 +21,9 @@ import (
 	"github.com/herald-lb/herald/e2e/lab/router"
 )
 
-// TestRestartsWithInvalidObjects checks that the last valid version of each object survives a restart of all processes. A Service keeps its
-// addresses, its layer 2 owner and its routes while its pool, its L2Advertisement, its BGPAdvertisement and the BGPPeer are invalid. The invalid
+// TestRestartsWithInvalidObjects checks that the last valid version of each object survives a
+// restart of all processes. A Service keeps its addresses, its layer 2 owner and its routes while
+// its pool, its L2Advertisement, its BGPAdvertisement and the BGPPeer are invalid. The invalid
 // BGPPeer no longer refers to the Secret that holds the password.
 func TestRestartsWithInvalidObjects(t *testing.T) {
 	ctx := testContext(t)
@@ -101,7 +102,8 @@ const (
 		"spec: {autoAssign: false, addresses: [203.0.113.0/30, \"2001:db8:113::/126\"]}"
 )
 
-// restartAll deletes all controllers and speakers at once, and waits until their replacements are ready.
+// restartAll deletes all controllers and speakers at once, and waits until their replacements are
+// ready.
 func restartAll(ctx context.Context, t *testing.T) {
 	t.Helper()
 	pods, err := cluster.Client().CoreV1().Pods(herald.Namespace).List(ctx, metav1.ListOptions{})
@@ -130,7 +132,8 @@ func restart(ctx context.Context, t *testing.T, pods ...string) {
 	must.Succeed(t, herald.AwaitReady(ctx, cluster))
 }
 
-// withoutWebhook makes changes while the API server cannot reach the webhook, so that the API server accepts invalid objects.
+// withoutWebhook makes changes while the API server cannot reach the webhook, so that the API
+// server accepts invalid objects.
 func withoutWebhook(ctx context.Context, t *testing.T, change func()) {
 	t.Helper()
 	const remove = "nft delete table inet webhook 2>/dev/null || true"

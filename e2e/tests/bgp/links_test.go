@@ -14,9 +14,10 @@ import (
 	"github.com/herald-lb/herald/e2e/lab/router"
 )
 
-// TestLinksAreDeletedAndCreated checks that sessions of all kinds recover when their links are recreated with new interface indexes.
-// For an unnumbered peer, BGP and BFD depend on each other: BGP waits for BFD, but BFD cannot start until BGP has discovered the router's address.
-// The test uses an ordinary link instead of a VRF device.
+// TestLinksAreDeletedAndCreated checks that sessions of all kinds recover when their links are
+// recreated with new interface indexes. For an unnumbered peer, BGP and BFD depend on each other:
+// BGP waits for BFD, but BFD cannot start until BGP has discovered the router's address. The test
+// uses an ordinary link instead of a VRF device.
 func TestLinksAreDeletedAndCreated(t *testing.T) {
 	ctx := testContext(t)
 	create(ctx, t, bfdProfile("fast", ""))

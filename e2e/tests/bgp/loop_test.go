@@ -14,13 +14,15 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// unusedPort is no port of the Service. countUnusedPort counts how often a host forwards packets for it.
+// unusedPort is no port of the Service. countUnusedPort counts how often a host forwards packets
+// for it.
 const (
 	unusedPort      = 9999
 	countUnusedPort = "table inet filter { chain forward { type filter hook forward priority filter; udp dport 9999 counter; }; }"
 )
 
-// TestRoutingLoop reproduces the problem in the section "Routing loops" of the manual, and runs its remedy.
+// TestRoutingLoop reproduces the problem in the section "Routing loops" of the manual, and runs its
+// remedy.
 func TestRoutingLoop(t *testing.T) {
 	ctx := testContext(t)
 	remedy := commandsOfPitfall(t, "Routing loops", 1)[0]

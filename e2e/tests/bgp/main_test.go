@@ -19,8 +19,9 @@ import (
 // root is the repository's root.
 const root = "../../.."
 
-// All tests share a lab with three light nodes, Herald, a web server with three pods, a pool of addresses outside the lab's
-// networks, FRR on the host "router" and BIRD on the host "router2". Each test creates its own peers, advertisements and Services.
+// All tests share a lab with three light nodes, Herald, a web server with three pods, a pool of
+// addresses outside the lab's networks, FRR on the host "router" and BIRD on the host "router2".
+// Each test creates its own peers, advertisements and Services.
 var (
 	cluster *lab.Lab
 	frr     *router.FRR
@@ -33,7 +34,8 @@ func TestMain(m *testing.M) {
 	herald.Fixture{Lab: lab.Options{Name: "bgp", Light: true, Programs: programs}, SetUp: setUp, BeforeTests: beforeTests}.Run(m)
 }
 
-// setUp installs Herald and the web server. A longer --pool-grace-period gives the tests more time between two changes of a pool.
+// setUp installs Herald and the web server. A longer --pool-grace-period gives the tests more time
+// between two changes of a pool.
 func setUp(ctx context.Context, l *lab.Lab) error {
 	manifest, err := os.ReadFile(herald.Manifest(root))
 	if err != nil {

@@ -15,7 +15,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// TestSmallerMTU reproduces "Large answers hang" on the page "Pitfalls", and runs the remedies for the router.
+// TestSmallerMTU reproduces "Large answers hang" on the page "Pitfalls", and runs the remedies for
+// the router.
 func TestSmallerMTU(t *testing.T) {
 	ctx := testContext(t)
 	remedies := commandsOfPitfall(t, "Large answers hang", 2)
@@ -50,11 +51,12 @@ func TestSmallerMTU(t *testing.T) {
 	}
 }
 
-// tunnelClients are the addresses of the host "far2" behind the tunnel. Each request needs a new one, because pods remember the MTU of an address.
+// tunnelClients are the addresses of the host "far2" behind the tunnel. Each request needs a new
+// one, because pods remember the MTU of an address.
 type tunnelClients struct{ ipv4, ipv6 netip.Addr }
 
-// addTunnel lets the host "far2" reach the pool through the host "far", whose link to far2 has the MTU 1400. far2 itself has the MTU 1500, like a
-// client behind a VPN gateway.
+// addTunnel lets the host "far2" reach the pool through the host "far", whose link to far2 has the
+// MTU 1400. far2 itself has the MTU 1500, like a client behind a VPN gateway.
 func addTunnel(ctx context.Context, t *testing.T) *tunnelClients {
 	t.Helper()
 	must.Succeed(t, cluster.AddLink(ctx, lab.Far, lab.Far2, "tunnel"))
@@ -89,7 +91,8 @@ func (c *tunnelClients) add(ctx context.Context, t *testing.T, service netip.Add
 	return *last
 }
 
-// check sends requests from 18 new clients. If the problem exists, each request hangs with a probability of two thirds.
+// check sends requests from 18 new clients. If the problem exists, each request hangs with a
+// probability of two thirds.
 func (c *tunnelClients) check(ctx context.Context, t *testing.T, address netip.Addr, path string, wantHang bool) {
 	t.Helper()
 	const requests = 18

@@ -29,7 +29,8 @@ type networkPlugin struct {
 	config router.Config
 }
 
-// startNetworkPlugin starts a plugin that peers with one neighbour. The options are statements of BIRD's BGP protocol.
+// startNetworkPlugin starts a plugin that peers with one neighbour. The options are statements of
+// BIRD's BGP protocol.
 func startNetworkPlugin(ctx context.Context, t *testing.T, neighbour netip.Addr, options string) networkPlugin {
 	t.Helper()
 	p := networkPlugin{router.NewBIRD(cluster.NetnsOnly(), "node1"), router.Config{Text: fmt.Sprintf(`
@@ -48,14 +49,16 @@ protocol bgp tor {
 	return p
 }
 
-// awaitSession waits until the router has the plugin's route, and the speaker knows of the plugin's session.
+// awaitSession waits until the router has the plugin's route, and the speaker knows of the plugin's
+// session.
 func (networkPlugin) awaitSession(ctx context.Context, t *testing.T, r bgpRouter) {
 	t.Helper()
 	awaitRoutes(ctx, t, r, pluginRange, []netip.Addr{node1.V4}, notStale)
 	awaitState(ctx, t, "node1", "tor", isDown("conflictingSession", "has a session"))
 }
 
-// TestNetworkPluginKeepsItsSession creates a BGPPeer for the router of a network plugin, and restarts the plugin.
+// TestNetworkPluginKeepsItsSession creates a BGPPeer for the router of a network plugin, and
+// restarts the plugin.
 func TestNetworkPluginKeepsItsSession(t *testing.T) {
 	neighbours := router.NodeNeighbours(cluster, router.Neighbour{ASN: nodesASN})
 	waits := router.Config{ASN: routerASN, Neighbours: neighbours}

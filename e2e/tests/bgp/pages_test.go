@@ -11,7 +11,8 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/must"
 )
 
-// commandsOfPitfall returns the sh blocks in a section of the page "Pitfalls". It fails if the section has more or fewer blocks than the test runs.
+// commandsOfPitfall returns the sh blocks in a section of the page "Pitfalls". It fails if the
+// section has more or fewer blocks than the test runs.
 func commandsOfPitfall(t *testing.T, section string, want int) (blocks []string) {
 	t.Helper()
 	page := must.Get(os.ReadFile(root + "/website/content/docs/how-to/routers/pitfalls.md"))(t)

@@ -141,7 +141,8 @@ func checkEqual[T comparable](what string, got, wanted T) error {
 	return nil
 }
 
-// TestSourceAddress checks that a session uses sourceAddress, and that a node without this address reports the reason.
+// TestSourceAddress checks that a session uses sourceAddress, and that a node without this address
+// reports the reason.
 func TestSourceAddress(t *testing.T) {
 	ctx := testContext(t)
 	source := netip.MustParseAddr("192.168.10.111")
@@ -170,7 +171,8 @@ func TestPassive(t *testing.T) {
 	awaitState(ctx, t, "node1", "passive", isEstablished)
 }
 
-// TestMultiHop uses a router behind another router. The router in between drops the session's packets unless ebgpMultiHop is set.
+// TestMultiHop uses a router behind another router. The router in between drops the session's
+// packets unless ebgpMultiHop is set.
 func TestMultiHop(t *testing.T) {
 	ctx := testContext(t)
 	far := lab.AddressesOf(lab.Far).V4
@@ -182,7 +184,8 @@ func TestMultiHop(t *testing.T) {
 	awaitState(ctx, t, "node1", "hops", isEstablished)
 }
 
-// A router in myASN needs no ebgpMultiHop, even if localASN makes the session external. BFD must use multihop, too.
+// A router in myASN needs no ebgpMultiHop, even if localASN makes the session external. BFD must
+// use multihop, too.
 func TestLocalASNOverTwoHops(t *testing.T) {
 	ctx := testContext(t)
 	far := router.NewFRR(cluster, lab.Far)
@@ -198,7 +201,8 @@ func TestLocalASNOverTwoHops(t *testing.T) {
 	awaitRoutes(ctx, t, far, hostPrefix(addresses[0]), []netip.Addr{node1.V4}, anyRoute)
 }
 
-// TestInterface checks unnumbered sessions, which advertise IPv4 routes with an IPv6 next hop (RFC 8950).
+// TestInterface checks unnumbered sessions, which advertise IPv4 routes with an IPv6 next hop (RFC
+// 8950).
 func TestInterface(t *testing.T) {
 	ctx := testContext(t)
 	addresses := service(ctx, t, "unnumbered")
@@ -242,8 +246,8 @@ func TestPeerPort(t *testing.T) {
 	awaitSession(ctx, t, bird, node1.V4, established)
 }
 
-// TestVRF checks that the socket is bound to the device with the name of the VRF. The lab's kernel does not support VRFs, so
-// the test uses an ordinary device.
+// TestVRF checks that the socket is bound to the device with the name of the VRF. The lab's kernel
+// does not support VRFs, so the test uses an ordinary device.
 func TestVRF(t *testing.T) {
 	ctx := testContext(t)
 	configure(ctx, t, frr, router.Neighbour{Address: node1.V4, ASN: nodesASN})
@@ -281,7 +285,8 @@ type: kubernetes.io/basic-auth
 stringData: {username: "", password: first}
 `
 
-// TestPasswordChange changes the password in the Secret and in the BGPPeer. The speakers may read this Secret, and no others.
+// TestPasswordChange changes the password in the Secret and in the BGPPeer. The speakers may read
+// this Secret, and no others.
 func TestPasswordChange(t *testing.T) {
 	ctx := testContext(t)
 	create(ctx, t, passwords)

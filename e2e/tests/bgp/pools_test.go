@@ -18,8 +18,9 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/must"
 )
 
-// The test renames a pool: it deletes the pool, restarts all processes, and creates a new pool with the same ranges. The advertisement selects
-// the pool by its label. The router keeps the routes, although the new processes have never seen the old pool.
+// The test renames a pool: it deletes the pool, restarts all processes, and creates a new pool with
+// the same ranges. The advertisement selects the pool by its label. The router keeps the routes,
+// although the new processes have never seen the old pool.
 func TestRoutesRemainWhenPoolIsRenamed(t *testing.T) {
 	ctx := testContext(t)
 	pool := func(name string) string {
@@ -38,8 +39,9 @@ func TestRoutesRemainWhenPoolIsRenamed(t *testing.T) {
 	awaitRoutes(ctx, t, frr, hostPrefix(addresses[0]), nodeAddresses(), anyRoute)
 }
 
-// All processes restart twice: first while another load balancer writes its own address into the status of a Service, then while an operator
-// renumbers the IPv6 range of the Service's pool. Each time, the router has the routes to the addresses that Herald assigned.
+// All processes restart twice: first while another load balancer writes its own address into the
+// status of a Service, then while an operator renumbers the IPv6 range of the Service's pool. Each
+// time, the router has the routes to the addresses that Herald assigned.
 func TestRestartsDuringStatusConflictAndPoolRenumbering(t *testing.T) {
 	ctx := testContext(t)
 	peerWithAllNodes(ctx, t, frr, "kept")
@@ -72,8 +74,8 @@ func TestRestartsDuringStatusConflictAndPoolRenumbering(t *testing.T) {
 	awaitRoutes(ctx, t, frr, hostPrefix(addresses[1]), nil, anyRoute)
 }
 
-// A user deletes all pools, and all processes restart. The Service has only IPv4 endpoints. It keeps both addresses, and the router
-// keeps the IPv4 routes.
+// A user deletes all pools, and all processes restart. The Service has only IPv4 endpoints. It
+// keeps both addresses, and the router keeps the IPv4 routes.
 func TestRestartsWithoutPools(t *testing.T) {
 	ctx := testContext(t)
 	peerWithAllNodes(ctx, t, frr, "frr")
@@ -108,7 +110,8 @@ func TestRestartsWithoutPools(t *testing.T) {
 	}
 }
 
-// keepWriting writes an address into the status of a Service whenever the status has a different address, until stop is called.
+// keepWriting writes an address into the status of a Service whenever the status has a different
+// address, until stop is called.
 func keepWriting(ctx context.Context, t *testing.T, service string, address netip.Addr) (stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(ctx)

@@ -19,7 +19,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// TestRelayPacketTooBig runs the first remedy for "Large answers hang" on the page "Pitfalls", with both traffic policies and IP families.
+// TestRelayPacketTooBig runs the first remedy for "Large answers hang" on the page "Pitfalls", with
+// both traffic policies and IP families.
 func TestRelayPacketTooBig(t *testing.T) {
 	ctx := testContext(t)
 	peerWithAllNodes(ctx, t, frr, "relay")
@@ -34,7 +35,8 @@ func TestRelayPacketTooBig(t *testing.T) {
 
 	t.Run("large answers hang without the field", func(t *testing.T) {
 		must.Succeed(t, herald.AwaitICMPSockets(ctx, cluster, 0))
-		// With the policy Cluster, pods see only the addresses of the nodes. A few lucky errors can then help all clients.
+		// With the policy Cluster, pods see only the addresses of the nodes. A few lucky errors can
+		// then help all clients.
 		for _, address := range withLocal {
 			clients.check(ctx, t, address, "/large", true)
 		}
@@ -55,8 +57,9 @@ func TestRelayPacketTooBig(t *testing.T) {
 	must.Succeed(t, herald.AwaitICMPSockets(ctx, cluster, 0))
 }
 
-// checkOneError sends an error about a connection that no node knows, so all kernels forward it. The original loops, as in "Routing loops" on the page "Pitfalls".
-// Its TTL is odd on the router and even on the nodes, and that of a copy is the opposite.
+// checkOneError sends an error about a connection that no node knows, so all kernels forward it.
+// The original loops, as in "Routing loops" on the page "Pitfalls". Its TTL is odd on the router
+// and even on the nodes, and that of a copy is the opposite.
 func checkOneError(ctx context.Context, t *testing.T, address netip.Addr) {
 	const (
 		table   = "table inet filter { chain in { type filter hook prerouting priority raw; %s }; chain out { type filter hook output priority raw; %s }; }"
@@ -80,7 +83,8 @@ func checkOneError(ctx context.Context, t *testing.T, address netip.Addr) {
 	})
 }
 
-// sendTooBig sends an error with the TTL 65 from the host "far". It quotes a UDP datagram of the address to that host.
+// sendTooBig sends an error with the TTL 65 from the host "far". It quotes a UDP datagram of the
+// address to that host.
 func sendTooBig(ctx context.Context, t *testing.T, to netip.Addr, mtu uint16) {
 	t.Helper()
 	far, datagram := lab.AddressesOf(lab.Far), []byte{0, 80, 0x10, 0, 5, 0, 0, 0}

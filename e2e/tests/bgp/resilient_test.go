@@ -15,8 +15,9 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// TestConnectionsStayOpenWithResilientHashing drains node1. The router does not reassign busy hash buckets, and gives GRACEFUL_SHUTDOWN
-// routes the lowest weight. No connection breaks within the drain time. A withdrawal breaks only the connections through node1.
+// TestConnectionsStayOpenWithResilientHashing drains node1. The router does not reassign busy hash
+// buckets, and gives GRACEFUL_SHUTDOWN routes the lowest weight. No connection breaks within the
+// drain time. A withdrawal breaks only the connections through node1.
 func TestConnectionsStayOpenWithResilientHashing(t *testing.T) {
 	ctx := testContext(t)
 	restore, err := herald.SetBGPDrainTime(ctx, cluster, time.Hour)

@@ -50,8 +50,9 @@ func TestGracefulRestartAfterACrash(t *testing.T) {
 	}
 }
 
-// TestGracefulRestartWhenTheNodeShutsDown checks that the router removes the node's routes immediately, despite graceful restart. The speaker
-// detects a node shutdown because the kubelet stops first. Light nodes have no real kubelet, so the test listens on the kubelet's port.
+// TestGracefulRestartWhenTheNodeShutsDown checks that the router removes the node's routes
+// immediately, despite graceful restart. The speaker detects a node shutdown because the kubelet
+// stops first. Light nodes have no real kubelet, so the test listens on the kubelet's port.
 func TestGracefulRestartWhenTheNodeShutsDown(t *testing.T) {
 	ctx := testContext(t)
 	const port = 10250
@@ -119,8 +120,9 @@ func TestShutdown(t *testing.T) {
 	awaitState(ctx, t, "node1", "shutdown", isEstablished)
 }
 
-// TestDrain sets the label exclude-from-external-load-balancers on node1. The speaker on node1 first marks its routes with GRACEFUL_SHUTDOWN
-// (RFC 8326) and then withdraws them. A scripted router records both steps, because the mark lasts only a few seconds.
+// TestDrain sets the label exclude-from-external-load-balancers on node1. The speaker on node1
+// first marks its routes with GRACEFUL_SHUTDOWN (RFC 8326) and then withdraws them. A scripted
+// router records both steps, because the mark lasts only a few seconds.
 func TestDrain(t *testing.T) {
 	ctx := testContext(t)
 	peerWithAllNodes(ctx, t, frr, "frr")
@@ -170,7 +172,8 @@ func historyOf(t *testing.T, c *router.Connection, prefix netip.Prefix) (history
 	return history
 }
 
-// setExcludeLabel sets the label exclude-from-external-load-balancers. The value null removes the label.
+// setExcludeLabel sets the label exclude-from-external-load-balancers. The value null removes the
+// label.
 func setExcludeLabel(ctx context.Context, t *testing.T, node lab.Host, value string) {
 	t.Helper()
 	patch := fmt.Sprintf(`{"metadata":{"labels":{"node.kubernetes.io/exclude-from-external-load-balancers":%s}}}`, value)

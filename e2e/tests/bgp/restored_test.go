@@ -44,8 +44,8 @@ func statusObject(plural, labels, name, change, want string, field ...string) ow
 	}
 }
 
-// The test deletes, changes and replaces each of Herald's own objects, and then deletes the pods that own them. Herald restores the
-// objects, and the router keeps all routes.
+// The test deletes, changes and replaces each of Herald's own objects, and then deletes the pods
+// that own them. Herald restores the objects, and the router keeps all routes.
 func TestObjectsOfHeraldAreRestored(t *testing.T) {
 	ctx := testContext(t)
 	peerWithAllNodes(ctx, t, frr, "kept")

@@ -27,7 +27,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab/router"
 )
 
-// ingressPods is the part that the Deployment and the DaemonSet share. The pods stop like those of an ingress controller.
+// ingressPods is the part that the Deployment and the DaemonSet share. The pods stop like those of
+// an ingress controller.
 const ingressPods = `
   selector: {matchLabels: {app: ingress}}
   template:
@@ -52,8 +53,8 @@ var (
 	daemonSet  = workload{"daemonset/ingress", "apiVersion: apps/v1\nkind: DaemonSet\nmetadata: {name: ingress}\nspec:" + ingressPods}
 )
 
-// TestTerminatingPods replaces and removes the pods of a Service with externalTrafficPolicy Local, while a client behind FRR opens new
-// connections and uses open ones.
+// TestTerminatingPods replaces and removes the pods of a Service with externalTrafficPolicy Local,
+// while a client behind FRR opens new connections and uses open ones.
 func TestTerminatingPods(t *testing.T) {
 	const use = "terminatingEndpoints: use"
 	restart, scaleDown := []string{"rollout", "restart"}, []string{"scale", "--replicas=1"}
@@ -97,7 +98,8 @@ func TestTerminatingPods(t *testing.T) {
 	}
 }
 
-// forIngress selects the pods, and requests addresses that no other test uses. See askNewConnection for the reason.
+// forIngress selects the pods, and requests addresses that no other test uses. See askNewConnection
+// for the reason.
 func forIngress(svc *corev1.Service) {
 	svc.Spec.Selector["app"] = "ingress"
 	svc.Annotations["metallb.io/loadBalancerIPs"] = "198.51.100.240,2001:db8:51::f0"
@@ -135,7 +137,8 @@ func listIngress(ctx context.Context, t *testing.T) []corev1.Pod {
 	return pods.Items
 }
 
-// awaitIngress waits until the router uses exactly the nodes with pods, and each pod has answered at each address.
+// awaitIngress waits until the router uses exactly the nodes with pods, and each pod has answered
+// at each address.
 func awaitIngress(ctx context.Context, t *testing.T, addresses []netip.Addr) {
 	t.Helper()
 	pods := listIngress(ctx, t)
@@ -161,13 +164,15 @@ func awaitIngress(ctx context.Context, t *testing.T, addresses []netip.Addr) {
 
 // damage counts what the client sees.
 type damage struct {
-	// attempts are the new connections, and failures the errors of those that were refused, timed out or lost a packet.
+	// attempts are the new connections, and failures the errors of those that were refused, timed
+	// out or lost a packet.
 	attempts int
 	failures []error
 	// rerouted counts the new connections that were reset while the router changed their route.
 	// With plain ECMP, the end of such a handshake goes to a node that has not seen its start.
 	rerouted int
-	// open are the connections that were open before the change. broken counts those that broke while their pod still answered.
+	// open are the connections that were open before the change. broken counts those that broke
+	// while their pod still answered.
 	open, broken int
 }
 
@@ -273,8 +278,9 @@ func useUntilError(conn net.Conn) {
 	}
 }
 
-// askNewConnection returns the name of the pod that answers at an address. Unlike curl, it uses no source port that the measuring clients use
-// soon afterwards. A connection that arrives before kube-proxy's rules makes its source port fail for two minutes.
+// askNewConnection returns the name of the pod that answers at an address. Unlike curl, it uses no
+// source port that the measuring clients use soon afterwards. A connection that arrives before
+// kube-proxy's rules makes its source port fail for two minutes.
 func askNewConnection(ctx context.Context, from lab.Host, address string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()

@@ -66,7 +66,8 @@ func TestReasonOfDownSession(t *testing.T) {
 	}
 }
 
-// awaitEvent waits until a BGPPeer has an event with the given reason and with all texts in its message.
+// awaitEvent waits until a BGPPeer has an event with the given reason and with all texts in its
+// message.
 func awaitEvent(ctx context.Context, t *testing.T, peer, reason string, texts ...string) {
 	t.Helper()
 	await(ctx, t, fmt.Sprintf("event %s on BGPPeer %s", reason, peer), func(ctx context.Context) error {
@@ -88,7 +89,8 @@ func awaitEvent(ctx context.Context, t *testing.T, peer, reason string, texts ..
 	})
 }
 
-// TestHoldTimer checks that the speaker sends its holdTime, and closes the session when the router hangs.
+// TestHoldTimer checks that the speaker sends its holdTime, and closes the session when the router
+// hangs.
 func TestHoldTimer(t *testing.T) {
 	ctx := testContext(t)
 	peer := startScriptedPeer(ctx, t, lab.Client, scriptedAddress(0), router.Hanging(openFrom(scriptedAddress(0))))
@@ -109,8 +111,9 @@ func TestHoldTimer(t *testing.T) {
 	}
 }
 
-// The test compares the number of connections with the time since its start. It does not measure each pause: on a busy machine, the router may
-// accept one connection late, and the pause before the next connection would then look too short.
+// The test compares the number of connections with the time since its start. It does not measure
+// each pause: on a busy machine, the router may accept one connection late, and the pause before
+// the next connection would then look too short.
 func TestPauseBetweenConnectionAttempts(t *testing.T) {
 	ctx := testContext(t)
 	start := time.Now()
@@ -136,7 +139,8 @@ func TestPauseBetweenConnectionAttempts(t *testing.T) {
 	}
 }
 
-// TestChangedAttributes checks that when attributes change, the speaker sends UPDATEs only for the affected prefixes, and keeps the session.
+// TestChangedAttributes checks that when attributes change, the speaker sends UPDATEs only for the
+// affected prefixes, and keeps the session.
 func TestChangedAttributes(t *testing.T) {
 	ctx := testContext(t)
 	peer := startScriptedPeer(ctx, t, lab.Client, scriptedAddress(0), router.WellBehaved(openFrom(scriptedAddress(0))))
@@ -179,8 +183,8 @@ func countAnnouncements(t *testing.T, c *router.Connection, prefix netip.Prefix)
 	return times
 }
 
-// TestDefaultLocalPref checks that internal routers receive a LOCAL_PREF of 100 if no localPref is configured.
-// Internal sessions require this attribute (RFC 4271, section 5.1.5).
+// TestDefaultLocalPref checks that internal routers receive a LOCAL_PREF of 100 if no localPref is
+// configured. Internal sessions require this attribute (RFC 4271, section 5.1.5).
 func TestDefaultLocalPref(t *testing.T) {
 	ctx := testContext(t)
 	internal := openFrom(scriptedAddress(0))

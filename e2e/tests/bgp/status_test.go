@@ -20,7 +20,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab/router"
 )
 
-// TestProblemInPeerStatus checks the columns of `kubectl get bgppeers` and the condition Established for different problems.
+// TestProblemInPeerStatus checks the columns of `kubectl get bgppeers` and the condition
+// Established for different problems.
 func TestProblemInPeerStatus(t *testing.T) {
 	wrongASN := openFrom(scriptedAddress(10))
 	wrongASN.ASN = 64999
@@ -52,7 +53,8 @@ func TestProblemInPeerStatus(t *testing.T) {
 	}
 }
 
-// awaitColumns waits for the columns Established and Problem of a BGPPeer in kubectl. If no problem texts are given, Problem must be empty.
+// awaitColumns waits for the columns Established and Problem of a BGPPeer in kubectl. If no problem
+// texts are given, Problem must be empty.
 func awaitColumns(ctx context.Context, t *testing.T, peer, established string, problem ...string) {
 	t.Helper()
 	await(ctx, t, "the columns of BGPPeer "+peer, func(ctx context.Context) error {
@@ -128,7 +130,8 @@ func neighboursWithPassword(password string) []router.Neighbour {
 	return router.NodeNeighbours(cluster, router.Neighbour{ASN: nodesASN, Password: password})
 }
 
-// TestStatusWritesOfFlappingSession checks that the controller does not write the status for each change.
+// TestStatusWritesOfFlappingSession checks that the controller does not write the status for each
+// change.
 func TestStatusWritesOfFlappingSession(t *testing.T) {
 	ctx := testContext(t)
 	startScriptedPeer(ctx, t, lab.Client, scriptedAddress(0), router.ClosingWhenEstablished(openFrom(scriptedAddress(0)), router.Notification{Code: router.Cease, Subcode: router.AdministrativeReset}))
@@ -155,7 +158,8 @@ func resourceVersion(ctx context.Context, t *testing.T, peer string) string {
 	return object.GetResourceVersion()
 }
 
-// TestValidCondition checks the condition Valid of a BGPAdvertisement, a Community and an IPAddressPool.
+// TestValidCondition checks the condition Valid of a BGPAdvertisement, a Community and an
+// IPAddressPool.
 func TestValidCondition(t *testing.T) {
 	ctx := testContext(t)
 	create(ctx, t, bgpAdvertisement("aliased", "communities: [later]"))

@@ -16,7 +16,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab/router"
 )
 
-// TestTraffic checks that clients behind both routers reach a Service over both address families, through all nodes.
+// TestTraffic checks that clients behind both routers reach a Service over both address families,
+// through all nodes.
 func TestTraffic(t *testing.T) {
 	ctx := testContext(t)
 	peerWithAllNodes(ctx, t, frr, "frr")

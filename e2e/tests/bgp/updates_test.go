@@ -56,7 +56,8 @@ func TestBIRDDropsADeadNodeInSpiteOfGracefulRestart(t *testing.T) {
 	awaitKernel(ctx, t, bird.Host(), address, cluster.NodeNames())
 	t.Cleanup(func() {
 		must.Succeed(t, cluster.PowerOn(context.Background(), "node3"))
-		// The speaker has to end the session itself, or the router would keep its routes for later tests.
+		// The speaker has to end the session itself, or the router would keep its routes for later
+		// tests.
 		awaitAllSessions(context.Background(), t, bird, established)
 		must.Succeed(t, herald.AwaitReady(context.Background(), cluster))
 	})

@@ -90,7 +90,8 @@ address add fd00:104::11/64 dev bond0.104
 END`, "ip -netns node1 link delete bond0.104; ip -netns node1 link delete red")
 }
 
-// The VRF and the default VRF have the same IPv4 addresses for the node and for the router, but lead to different routers.
+// The VRF and the default VRF have the same IPv4 addresses for the node and for the router, but
+// lead to different routers.
 func TestBGPInAVRFWithTheAddressesOfTheDefaultVRF(t *testing.T) {
 	ctx := begin(t)
 	deleteVRF := addVRF(ctx, t)
@@ -121,7 +122,8 @@ func TestBGPInAVRFWithTheAddressesOfTheDefaultVRF(t *testing.T) {
 	must.Succeed(t, herald.Repeat(t.Logf, bfdStall, func() error { awaitBoth(); return lasts(ctx, t, inside, func() {}) }))
 }
 
-// Without BFD, only the speaker's view of the links ends a session before the hold time. Another VRF still has a link with the same address.
+// Without BFD, only the speaker's view of the links ends a session before the hold time. Another
+// VRF still has a link with the same address.
 func TestBGPSessionEndsWithTheLinkOfItsVRF(t *testing.T) {
 	ctx := begin(t)
 	addVRF(ctx, t)
@@ -181,7 +183,8 @@ func TestKindsOfBGPSessionsInAVRF(t *testing.T) {
 	}
 }
 
-// With the wrong peerPort, the node cannot connect. So both routers have to reach port 179 of the node, each in its own VRF.
+// With the wrong peerPort, the node cannot connect. So both routers have to reach port 179 of the
+// node, each in its own VRF.
 func TestRoutersConnectInsideAndOutsideOfAVRF(t *testing.T) {
 	// With 1, a listener in the default VRF also takes its port in all other VRFs.
 	for _, accept := range []string{"0", "1"} {

@@ -60,7 +60,8 @@ func awaitPorts(ctx context.Context, t *testing.T, node lab.Host, state string) 
 	}))
 }
 
-// failOver checks that a fault moves addresses from one MAC address to another, and that the addresses move back after the repair.
+// failOver checks that a fault moves addresses from one MAC address to another, and that the
+// addresses move back after the repair.
 func failOver(ctx context.Context, t *testing.T, link string, addresses []netip.Addr, from, to string, fault func() (repair func())) {
 	t.Helper()
 	awaitAnswer(ctx, t, link, addresses, from)
@@ -72,7 +73,8 @@ func failOver(ctx context.Context, t *testing.T, link string, addresses []netip.
 	awaitAnswer(ctx, t, link, addresses, from)
 }
 
-// The kernel delivers a tagged request both to the VLAN interface and to its parent. An answer on the parent would have no VLAN tag.
+// The kernel delivers a tagged request both to the VLAN interface and to its parent. An answer on
+// the parent would have no VLAN tag.
 func TestParentDoesNotAnswerTaggedRequests(t *testing.T) {
 	ctx, mac := begin(t), macOf("node1", "eth3")
 	addresses := service(ctx, t, 102, 230, "node1", "node2", "node3")

@@ -32,7 +32,8 @@ const (
 	commandAddress = "198.18.0.2:80"
 )
 
-// serveCommands runs in the guest. The body of each request is a shell command, and the response is its output.
+// serveCommands runs in the guest. The body of each request is a shell command, and the response is
+// its output.
 func serveCommands() error {
 	return http.ListenAndServe(commandAddress, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		command := exec.Command("sh", "-e")
@@ -72,7 +73,8 @@ func addTap(ctx context.Context, l *lab.Lab) error {
 	return err
 }
 
-// startGuest boots the guest, and waits until it accepts commands. If an earlier run has kept the lab, the old guest is replaced.
+// startGuest boots the guest, and waits until it accepts commands. If an earlier run has kept the
+// lab, the old guest is replaced.
 func startGuest(ctx context.Context) error {
 	tests, err := os.Executable()
 	if err != nil {
@@ -109,11 +111,12 @@ func guestAnswers(ctx context.Context) bool {
 	return err == nil
 }
 
-// capabilities are those of a speaker that allows passive peers. DAC_READ_SEARCH lets it start from a clone in a user's home directory.
+// capabilities are those of a speaker that allows passive peers. DAC_READ_SEARCH lets it start from
+// a clone in a user's home directory.
 const capabilities = "+net_raw,+net_bind_service,+dac_read_search"
 
-// startSpeakers starts the speakers in the guest, and waits until they have joined each other. Each speaker uses the node name, pod name
-// and IP address of a speaker pod in the lab.
+// startSpeakers starts the speakers in the guest, and waits until they have joined each other. Each
+// speaker uses the node name, pod name and IP address of a speaker pod in the lab.
 func startSpeakers(ctx context.Context) error {
 	program, err := filepath.Abs(herald.Programs(root)[speakerImage])
 	if err != nil {

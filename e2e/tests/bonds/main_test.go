@@ -21,8 +21,9 @@ const (
 	speakerImage = "ghcr.io/herald-lb/speaker"
 )
 
-// cluster has three light nodes, the controller, three web pods, and the pools below. Its speaker pods have no processes: the speakers
-// run in the guest. All tests share the cluster. Each test repairs what it breaks.
+// cluster has three light nodes, the controller, three web pods, and the pools below. Its speaker
+// pods have no processes: the speakers run in the guest. All tests share the cluster. Each test
+// repairs what it breaks.
 var cluster *lab.Lab
 
 // skipReason is set if this machine cannot run the guest.
@@ -65,8 +66,8 @@ func enter(ctx context.Context, l *lab.Lab) error {
 	return startSpeakers(ctx)
 }
 
-// pools has addresses in each network of the nodes, and in network 51 for BGP. The advertisements for addresses that end in 230 or
-// higher list specific interfaces.
+// pools has addresses in each network of the nodes, and in network 51 for BGP. The advertisements
+// for addresses that end in 230 or higher list specific interfaces.
 const pools = `
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool

@@ -20,8 +20,9 @@ import (
 	"github.com/herald-lb/herald/e2e/lab/router"
 )
 
-// connectRouters connects the routers of the lab to the guest's switch1, through bridges on the control host. VLAN 104 is for a VRF. It has
-// the same IPv4 network as VLAN 100, so a speaker that ignores the VRF reaches the wrong router.
+// connectRouters connects the routers of the lab to the guest's switch1, through bridges on the
+// control host. VLAN 104 is for a VRF. It has the same IPv4 network as VLAN 100, so a speaker that
+// ignores the VRF reaches the wrong router.
 func connectRouters(ctx context.Context, l *lab.Lab) error {
 	for _, c := range []struct {
 		router       lab.Host
@@ -54,7 +55,8 @@ const (
 	routed = 51
 )
 
-// patient is the router's side of the BFDProfile with that name. Both detect a failure after 4 s, because the guest is slow.
+// patient is the router's side of the BFDProfile with that name. Both detect a failure after 4 s,
+// because the guest is slow.
 var patient = &router.BFD{Interval: 200 * time.Millisecond, Multiplier: 20, Echo: true}
 
 // startFRR runs FRR on a host until the test ends.
@@ -73,7 +75,8 @@ func neighbour(address string) router.Neighbour {
 
 const heraldAPI = "/apis/metallb.io/%s/namespaces/" + herald.Namespace + "/%s"
 
-// createPeer creates a BGPPeer with both IP families for some nodes, and deletes it after the test. The options are fields of its spec.
+// createPeer creates a BGPPeer with both IP families for some nodes, and deletes it after the test.
+// The options are fields of its spec.
 func createPeer(ctx context.Context, t *testing.T, name, nodes, options string) {
 	t.Helper()
 	if !strings.Contains(options, "myASN") {
@@ -111,7 +114,8 @@ func awaitSession(ctx context.Context, t *testing.T, node lab.Host, peer string,
 	})
 }
 
-// await limits each wait to a minute. That is less than the hold time, so a session that ends in time has not just timed out.
+// await limits each wait to a minute. That is less than the hold time, so a session that ends in
+// time has not just timed out.
 func await(ctx context.Context, t *testing.T, what string, check func(context.Context) error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
@@ -127,7 +131,8 @@ func isDown(message string) func(v1beta1.BGPSessionStateStatus) bool {
 	return func(s v1beta1.BGPSessionStateStatus) bool { return !isUp(s) && strings.Contains(s.Message, message) }
 }
 
-// awaitNextHops waits until the router's routes to the addresses have exactly these next hops, not counting link-local ones.
+// awaitNextHops waits until the router's routes to the addresses have exactly these next hops, not
+// counting link-local ones.
 func awaitNextHops(ctx context.Context, t *testing.T, frr *router.FRR, addresses []netip.Addr, wanted ...string) {
 	t.Helper()
 	slices.Sort(wanted)
@@ -151,7 +156,8 @@ func awaitNextHops(ctx context.Context, t *testing.T, frr *router.FRR, addresses
 // bfdStall is the stall that can end a session with the BFD profile "patient", which allows 4 s.
 const bfdStall = 3 * time.Second
 
-// lasts returns an error if a session of the router ends during an action, or before BFD could have detected a failure.
+// lasts returns an error if a session of the router ends during an action, or before BFD could have
+// detected a failure.
 func lasts(ctx context.Context, t *testing.T, frr *router.FRR, action func()) error {
 	t.Helper()
 	before, err := frr.Sessions(ctx)

@@ -22,7 +22,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// begin returns the context of a test, with a generous timeout. If the test fails, the last lines of the logs are printed.
+// begin returns the context of a test, with a generous timeout. If the test fails, the last lines
+// of the logs are printed.
 func begin(t *testing.T) context.Context {
 	t.Helper()
 	if skipReason != "" {
@@ -34,7 +35,8 @@ func begin(t *testing.T) context.Context {
 	})
 }
 
-// rankedAs returns the first address, counting up from start, for which the nodes rank in the given order, best first.
+// rankedAs returns the first address, counting up from start, for which the nodes rank in the given
+// order, best first.
 func rankedAs(start string, nodes []lab.Host) netip.Addr {
 	for address := netip.MustParseAddr(start); ; address = address.Next() {
 		if slices.Equal(herald.Ranking(address, nodes), nodes) {
@@ -43,8 +45,9 @@ func rankedAs(start string, nodes []lab.Host) netip.Addr {
 	}
 }
 
-// service creates a Service with an IPv4 and an IPv6 address in a network. It picks the first addresses, counting up from start, for which the
-// nodes rank in the given order. The Service is deleted after the test.
+// service creates a Service with an IPv4 and an IPv6 address in a network. It picks the first
+// addresses, counting up from start, for which the nodes rank in the given order. The Service is
+// deleted after the test.
 func service(ctx context.Context, t *testing.T, network, start int, nodes ...lab.Host) []netip.Addr {
 	t.Helper()
 	v4, v6 := rankedAs(fmt.Sprintf("192.168.%d.%d", network, start), nodes), rankedAs(fmt.Sprintf("fd00:%d::%d", network, start), nodes)
@@ -59,7 +62,8 @@ func service(ctx context.Context, t *testing.T, network, start int, nodes ...lab
 	return addresses
 }
 
-// inject runs the fault command in the guest. The returned function runs the repair command. If nobody calls it, the test's cleanup does.
+// inject runs the fault command in the guest. The returned function runs the repair command. If
+// nobody calls it, the test's cleanup does.
 func inject(ctx context.Context, t *testing.T, fault, repair string) func() {
 	t.Helper()
 	once := sync.OnceValue(func() error { _, err := inGuest(context.Background(), repair); return err })
@@ -69,7 +73,8 @@ func inject(ctx context.Context, t *testing.T, fault, repair string) func() {
 	return func() { t.Helper(); must.Succeed(t, once()) }
 }
 
-// unplug disables switch ports, so that the links of a node lose their carrier. The returned function enables the ports again.
+// unplug disables switch ports, so that the links of a node lose their carrier. The returned
+// function enables the ports again.
 func unplug(ctx context.Context, t *testing.T, node lab.Host, links ...string) func() {
 	t.Helper()
 	loop := fmt.Sprintf("for link in %s; do ip link set %s-$link", strings.Join(links, " "), node)
@@ -83,7 +88,8 @@ type claim struct {
 	gratuitous bool
 }
 
-// macOf returns the MAC address of a link of a node. A VLAN interface has the MAC address of its parent.
+// macOf returns the MAC address of a link of a node. A VLAN interface has the MAC address of its
+// parent.
 func macOf(node lab.Host, link string) string {
 	return "02:00:00:00:" + map[string]string{"bond0": "00", "br0": "01", "eth3": "03"}[link] + ":0" + strings.TrimPrefix(string(node), "node")
 }
@@ -137,8 +143,8 @@ func (r recording) claims(t *testing.T, address netip.Addr) (claims []claim) {
 // answerTime is how long the function "ask" waits for further answers.
 const answerTime = 500 * time.Millisecond
 
-// ask sends one request for each address from a link of the client. For each address, the client must receive
-// exactly the wanted answers, counted over all its links.
+// ask sends one request for each address from a link of the client. For each address, the client
+// must receive exactly the wanted answers, counted over all its links.
 func ask(ctx context.Context, t *testing.T, link string, addresses []netip.Addr, wanted ...claim) error {
 	t.Helper()
 	r := record(t)
@@ -149,7 +155,8 @@ func ask(ctx context.Context, t *testing.T, link string, addresses []netip.Addr,
 			request = fmt.Sprintf("ndisc6 -1 -r 1 -w 1 %s %s", a, link)
 		}
 		all.Go(func() error {
-			// arping and ndisc6 fail if there is no answer. Ignore that failure: some tests expect no answer.
+			// arping and ndisc6 fail if there is no answer. Ignore that failure: some tests expect
+			// no answer.
 			output, err := inGuest(ctx, "exec nsenter --net=/run/netns/client "+request)
 			if strings.Contains(output, "Sent 1 probes") || strings.Contains(output, "No response") {
 				return nil
@@ -169,13 +176,15 @@ func ask(ctx context.Context, t *testing.T, link string, addresses []netip.Addr,
 	return nil
 }
 
-// awaitAnswer waits until a request on a link of the client gets exactly one answer: on the same link, with this MAC address.
+// awaitAnswer waits until a request on a link of the client gets exactly one answer: on the same
+// link, with this MAC address.
 func awaitAnswer(ctx context.Context, t *testing.T, link string, addresses []netip.Addr, mac string) {
 	t.Helper()
 	must.Succeed(t, herald.Await(ctx, "one answer", func(ctx context.Context) error { return ask(ctx, t, link, addresses, claim{link: link, mac: mac}) }))
 }
 
-// awaitGratuitous waits until the recording has a gratuitous frame for each address, on this link and from this MAC address.
+// awaitGratuitous waits until the recording has a gratuitous frame for each address, on this link
+// and from this MAC address.
 func (r recording) awaitGratuitous(ctx context.Context, t *testing.T, link string, addresses []netip.Addr, mac string) {
 	t.Helper()
 	for _, a := range addresses {

@@ -25,8 +25,8 @@ func TestMain(m *testing.M) {
 
 var labName = flag.String("lab", "chaos", "name of the lab")
 
-// TestEachKindOfFaultOnce is a short version of "make chaos". With this seed, many rounds have several faults.
-// All events are in build/LAB.log.
+// TestEachKindOfFaultOnce is a short version of "make chaos". With this seed, many rounds have
+// several faults. All events are in build/LAB.log.
 func TestEachKindOfFaultOnce(t *testing.T) {
 	events := must.Get(os.Create("../../../build/" + *labName + ".log"))(t)
 	defer events.Close()

@@ -21,7 +21,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// watchShown records every address that the status of a Service shows. Speakers announce no other addresses.
+// watchShown records every address that the status of a Service shows. Speakers announce no other
+// addresses.
 func watchShown(ctx context.Context, t *testing.T) (stop func() []netip.Addr) {
 	t.Helper()
 	watch := must.Get(cluster.Client().CoreV1().Services("default").Watch(ctx, metav1.ListOptions{}))(t)
@@ -243,7 +244,8 @@ func TestAFrozenSpeakerDoesNotStopProbes(t *testing.T) {
 	cluster.wantAddresses(ctx, t, "frozen", "192.168.10.121 fd00:10::121")
 }
 
-// An address without a probe could belong to another machine, and frozen speakers would not announce it anyway.
+// An address without a probe could belong to another machine, and frozen speakers would not
+// announce it anyway.
 func TestNewServicesWaitWhileAllSpeakersAreFrozen(t *testing.T) {
 	ctx := herald.Begin(t, cluster.Lab)
 	cluster.pool(ctx, t, "silent", `addresses: [192.168.10.155-192.168.10.159, "fd00:10::155-fd00:10::159"]`)
@@ -292,7 +294,8 @@ func TestTwoClustersWithTheSamePool(t *testing.T) {
 	}
 }
 
-// These are the steps of the page "Replace externalIPs". The node is the one that probes, or another one.
+// These are the steps of the page "Replace externalIPs". The node is the one that probes, or
+// another one.
 func TestARequestedAddressOnANode(t *testing.T) {
 	ctx := herald.Begin(t, cluster.Lab)
 	cluster.pool(ctx, t, "floating", `addresses: [192.168.10.90-192.168.10.99, "fd00:10::90-fd00:10::99"], autoAssign: false`)

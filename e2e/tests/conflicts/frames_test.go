@@ -19,7 +19,8 @@ import (
 // burstTime is longer than a burst of gratuitous frames.
 const burstTime = 7 * time.Second
 
-// isUnrequested reports whether a frame is a gratuitous frame or a probe. The others are answers, or the kernel's requests for its neighbors.
+// isUnrequested reports whether a frame is a gratuitous frame or a probe. The others are answers,
+// or the kernel's requests for its neighbors.
 func isUnrequested(f lab.Frame) bool {
 	switch {
 	case f.Data[12] == 0x08: // ARP
@@ -47,7 +48,8 @@ func peak(frames []lab.Frame) (most []lab.Frame) {
 	return most
 }
 
-// countFrames checks how many unrequested frames the switch receives from each node in any second, while a function runs.
+// countFrames checks how many unrequested frames the switch receives from each node in any second,
+// while a function runs.
 func countFrames(t *testing.T, what string, network lab.Network, limit int, during func()) {
 	t.Helper()
 	var stops []func() ([]lab.Frame, error)
@@ -85,7 +87,8 @@ func manyServices(ctx context.Context, t *testing.T, pool string, count int) (ad
 	return addresses
 }
 
-// failOver pulls a cable of node2 until other nodes answer for all addresses, and have sent their bursts.
+// failOver pulls a cable of node2 until other nodes answer for all addresses, and have sent their
+// bursts.
 func failOver(ctx context.Context, t *testing.T, addresses []netip.Addr) {
 	t.Helper()
 	must.Succeed(t, cluster.Unplug(ctx, lab.LAN2, "node2"))

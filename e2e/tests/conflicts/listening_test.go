@@ -124,7 +124,8 @@ func TestAFloodOfARP(t *testing.T) {
 	await(ctx, t, cluster.events("flood"), "!tookOver")
 }
 
-// kube-proxy in IPVS mode adds the addresses of all Services to each node. Restarts and failovers raise no alarm either.
+// kube-proxy in IPVS mode adds the addresses of all Services to each node. Restarts and failovers
+// raise no alarm either.
 func TestNodesAreNoStrangers(t *testing.T) {
 	ctx := herald.Begin(t, cluster.Lab)
 	cluster.pool(ctx, t, "ipvs", `addresses: [192.168.10.150/32, "fd00:10::150/128"]`)

@@ -23,7 +23,8 @@ import (
 // root is the root directory of the repository.
 const root = "../../.."
 
-// The tests share a lab with Herald and three web pods, and run in turn. Each has its own pool. The host "router2" plays the other machine.
+// The tests share a lab with Herald and three web pods, and run in turn. Each has its own pool. The
+// host "router2" plays the other machine.
 var cluster world
 
 const strangerMAC = "02:4c:41:42:00:03"
@@ -158,7 +159,8 @@ func (w world) shell(ctx context.Context, t *testing.T, host lab.Host, line stri
 	must.Get(w.Exec(ctx, host, "sh", "-ec", line))(t)
 }
 
-// occupy gives addresses to the other machine, which does not check or announce them. It returns the function that removes them.
+// occupy gives addresses to the other machine, which does not check or announce them. It returns
+// the function that removes them.
 func occupy(ctx context.Context, t *testing.T, addresses ...string) (release func()) {
 	t.Helper()
 	add, remove := "", ""

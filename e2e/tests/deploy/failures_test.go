@@ -63,7 +63,8 @@ func TestNodesCannotPull(t *testing.T) {
 	u.wantIn(u.run("kubectl -n metallb-system get daemonset/speaker -o jsonpath={.spec.template.spec.imagePullSecrets}"), "herald-registry")
 }
 
-// metalLB has the names and labels of MetalLB's manifest, and a container that Herald's manifest does not have.
+// metalLB has the names and labels of MetalLB's manifest, and a container that Herald's manifest
+// does not have.
 const metalLB = `{apiVersion: v1, kind: Namespace, metadata: {name: metallb-system}}
 ---
 apiVersion: apps/v1

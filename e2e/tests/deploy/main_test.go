@@ -24,7 +24,8 @@ const root = "../../.."
 
 const makeDeploy = "make deploy IMAGES=registry.example.org/herald"
 
-// All tests share the lab and the clone, which is fresh in the first test. Each test starts without Herald.
+// All tests share the lab and the clone, which is fresh in the first test. Each test starts without
+// Herald.
 var (
 	cluster *lab.Lab
 	machine *workstation.Workstation
@@ -110,7 +111,8 @@ func (u user) commandsOf(page, section string) string {
 	return block[1]
 }
 
-// serve creates a pool and the Service "web", and returns the addresses of the Service when they answer.
+// serve creates a pool and the Service "web", and returns the addresses of the Service when they
+// answer.
 func (u user) serve() []netip.Addr {
 	u.t.Helper()
 	must.Succeed(u.t, herald.DeployWeb(u.ctx, cluster, manifests.Pool+"---\n"+manifests.Service))
@@ -132,7 +134,8 @@ func (u user) images() string {
 	return u.run(`kubectl -n metallb-system get pods -o jsonpath='{range .items[*].spec.containers[*]}{.image}{"\n"}{end}' | sort -u`)
 }
 
-// wantBuiltImages checks that all pods run the images that the last command has built, and that these have the prefix.
+// wantBuiltImages checks that all pods run the images that the last command has built, and that
+// these have the prefix.
 func (u user) wantBuiltImages(prefix string) {
 	u.t.Helper()
 	must.Succeed(u.t, herald.AwaitRollouts(u.ctx, cluster))

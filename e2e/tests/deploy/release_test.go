@@ -14,7 +14,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// The targets are those of the workflow Release, for one platform. The registry of the lab stands in for the hosted one.
+// The targets are those of the workflow Release, for one platform. The registry of the lab stands
+// in for the hosted one.
 func TestAPublishedReleaseInstallsWithoutCredentials(t *testing.T) {
 	ctx, u := begin(t)
 	// The workstation can download nothing.

@@ -18,7 +18,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab/router"
 )
 
-// overBGP has graceful restart, as the page Upgrade recommends. BFD waits for three seconds, because a busy machine can delay the router.
+// overBGP has graceful restart, as the page Upgrade recommends. BFD waits for three seconds,
+// because a busy machine can delay the router.
 var overBGP = strings.Replace(manifests.BGP, "detectMultiplier: 3\n", "detectMultiplier: 30\n", 1)
 
 func TestUpgradeAndRollbackUnderTraffic(t *testing.T) {
@@ -63,8 +64,8 @@ func (u user) wantContainers(want string) {
 	}
 }
 
-// installCommit builds an old commit, and installs it as its users did: with its own images and manifest, and "kubectl apply". It returns the root
-// directory of that commit.
+// installCommit builds an old commit, and installs it as its users did: with its own images and
+// manifest, and "kubectl apply". It returns the root directory of that commit.
 func (u user) installCommit(commit string) string {
 	u.t.Helper()
 	dir := must.Get(herald.BuildCommit(u.ctx, root, commit, "image-archives"))(u.t)
@@ -73,7 +74,8 @@ func (u user) installCommit(commit string) string {
 	return dir
 }
 
-// serveOverLayer2AndBGP creates an object of each kind, and returns the addresses of the Services "web" and "routed".
+// serveOverLayer2AndBGP creates an object of each kind, and returns the addresses of the Services
+// "web" and "routed".
 func (u user) serveOverLayer2AndBGP() (onLAN, routed []netip.Addr) {
 	u.t.Helper()
 	nodes := router.Neighbour{ASN: 64512, DualStack: true, BFD: &router.BFD{Interval: 100 * time.Millisecond, Multiplier: 30}}
@@ -132,7 +134,8 @@ func (u user) wantStored(want []string) {
 	}
 }
 
-// stored returns what an upgrade must keep: the configuration, the gossip key, and the Services with their addresses.
+// stored returns what an upgrade must keep: the configuration, the gossip key, and the Services
+// with their addresses.
 func (u user) stored() []string {
 	u.t.Helper()
 	const fields = ` -o jsonpath='{range .items[*]}{.kind} {.metadata.name} {.metadata.uid} {.spec} {.data} {.status.loadBalancer}{"\n"}{end}'` + "\n"

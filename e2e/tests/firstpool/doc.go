@@ -1,2 +1,3 @@
-// Package firstpool follows a new user from an empty cluster to Services that answer, and through a restore into another empty cluster.
+// Package firstpool follows a new user from an empty cluster to Services that answer, and through a
+// restore into another empty cluster.
 package firstpool

@@ -66,7 +66,8 @@ func TestWithOneHelmInstall(t *testing.T) {
 	})
 }
 
-// checkThatInitAvoidsMachines gives another machine addresses that init would propose. Root and a user without privileges must both find them.
+// checkThatInitAvoidsMachines gives another machine addresses that init would propose. Root and a
+// user without privileges must both find them.
 func (c cluster) checkThatInitAvoidsMachines() {
 	c.t.Helper()
 	c.run("kubectl herald init --probe=false", "- 192.168.10.231-192.168.10.250\n", "- fd00:10::ffec-fd00:10::ffff\n", "Not checked")

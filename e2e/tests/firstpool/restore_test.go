@@ -21,7 +21,8 @@ type saved struct {
 	addresses []netip.Addr
 }
 
-// serveAndSave creates dual-stack Services that request nothing, one after another, and returns their backup.
+// serveAndSave creates dual-stack Services that request nothing, one after another, and returns
+// their backup.
 func (c cluster) serveAndSave() (backup []saved) {
 	c.t.Helper()
 	for _, name := range []string{"web", "dns", "mail"} {
@@ -49,7 +50,8 @@ func asInABackup(stored *corev1.Service) *corev1.Service {
 	return svc
 }
 
-// restore creates the Services in the opposite order. Each has its addresses before Herald learns of the next.
+// restore creates the Services in the opposite order. Each has its addresses before Herald learns
+// of the next.
 func (c cluster) restore(backup []saved) {
 	c.t.Helper()
 	for _, s := range slices.Backward(backup) {

@@ -23,7 +23,8 @@ import (
 // openCount is the number of open connections to each Service.
 const openCount = 100
 
-// neighbor is the client of the layer 2 Service. The tests ask for the owner from the host "client", and each answer changes the ARP cache there.
+// neighbor is the client of the layer 2 Service. The tests ask for the owner from the host
+// "client", and each answer changes the ARP cache there.
 const neighbor = lab.Router2
 
 // clients use the three Services of a site. The maps have the suffixes of the Services as keys.
@@ -35,7 +36,8 @@ type clients struct {
 	routes *router.KernelRouteWatch
 }
 
-// startClients starts clients that send a request on a new connection every 50 ms. It returns when all requests succeed.
+// startClients starts clients that send a request on a new connection every 50 ms. It returns when
+// all requests succeed.
 func (s *site) startClients() *clients {
 	s.t.Helper()
 	c := &clients{site: s, record: s.followList(), open: map[string]*herald.Connections{}}
@@ -77,7 +79,8 @@ func (c *clients) awaitServed() {
 	c.awaitAnswers(c.fresh)
 }
 
-// awaitAnswers waits until each client has had 40 answers in a row. A node that gets a third of the requests is then all but certain to work.
+// awaitAnswers waits until each client has had 40 answers in a row. A node that gets a third of the
+// requests is then all but certain to work.
 func (s *site) awaitAnswers(probes map[string]*probe.Probe) {
 	s.t.Helper()
 	since := time.Now()
@@ -91,7 +94,8 @@ func (s *site) awaitAnswers(probes map[string]*probe.Probe) {
 	}
 }
 
-// longestRow counts successful attempts in a row. An attempt that hangs is missing until its timeout, and leaves a gap in the numbers.
+// longestRow counts successful attempts in a row. An attempt that hangs is missing until its
+// timeout, and leaves a gap in the numbers.
 func longestRow(attempts []probe.Attempt, since time.Time) (longest int) {
 	succeeded := map[int]bool{}
 	for _, a := range attempts {
@@ -108,7 +112,8 @@ func longestRow(attempts []probe.Attempt, since time.Time) (longest int) {
 	return longest
 }
 
-// checkNoFailure stops the clients with new connections, and checks that none has failed since they were started.
+// checkNoFailure stops the clients with new connections, and checks that none has failed since they
+// were started.
 func (c *clients) checkNoFailure() {
 	c.t.Helper()
 	for service, p := range c.fresh {
@@ -121,7 +126,8 @@ func (c *clients) checkNoFailure() {
 	}
 }
 
-// checkNoneBroken checks that all open connections work, and that neither the route nor the list has changed.
+// checkNoneBroken checks that all open connections work, and that neither the route nor the list
+// has changed.
 func (c *clients) checkNoneBroken() {
 	c.t.Helper()
 	var all sync.WaitGroup
@@ -197,7 +203,8 @@ func (r *record) history() []list {
 	return slices.Clone(r.lists)
 }
 
-// dial connects to a random node of the list. It uses a new node after two seconds: kube-proxy, too, has to learn of the list.
+// dial connects to a random node of the list. It uses a new node after two seconds: kube-proxy,
+// too, has to learn of the list.
 func (r *record) dial(ctx context.Context, network, _ string) (net.Conn, error) {
 	lists := r.history()
 	last := lists[len(lists)-1]

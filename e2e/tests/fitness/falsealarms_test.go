@@ -51,7 +51,8 @@ func TestOtherNodesDropPingsInThePodNetwork(t *testing.T) {
 	c.checkUnmoved()
 }
 
-// The speaker's usual way to the API server is the cluster IP, which needs a route. kube-proxy connects directly.
+// The speaker's usual way to the API server is the cluster IP, which needs a route. kube-proxy
+// connects directly.
 func TestANodeLosesItsDefaultRoute(t *testing.T) {
 	s := newSite(t, cluster, "route")
 	s.addPods(s.others[0])

@@ -92,8 +92,8 @@ func (s *site) checkLatePodNetwork() {
 	}
 }
 
-// denyByDefault lets pods receive only the traffic of the application and of the webhook, and reach only the API server. The node of a pod
-// can still reach it.
+// denyByDefault lets pods receive only the traffic of the application and of the webhook, and reach
+// only the API server. The node of a pod can still reach it.
 const denyByDefault = `chain pods {
 	type filter hook forward priority 0
 	ct state established,related accept

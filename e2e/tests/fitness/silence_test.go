@@ -30,7 +30,8 @@ func TestASpeakerStallsWithPolicyLocal(t *testing.T) {
 	c.checkUndisturbed()
 }
 
-// The kernel of a frozen node answers pings and accepts connections, but its pods hang. Its BGP session ends with the hold time.
+// The kernel of a frozen node answers pings and accepts connections, but its pods hang. Its BGP
+// session ends with the hold time.
 func TestANodeFreezesWithPolicyLocal(t *testing.T) {
 	s := newSite(t, cluster, "frozen")
 	s.addPods(s.NodeNames()...)

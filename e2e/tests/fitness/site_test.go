@@ -30,7 +30,8 @@ type site struct {
 	t   *testing.T
 	ctx context.Context
 	app string
-	// victim gets the fault. It owns the layer 2 address, and runs the leading controller, which is the hardest case.
+	// victim gets the fault. It owns the layer 2 address, and runs the leading controller, which is
+	// the hardest case.
 	victim lab.Host
 	others []lab.Host
 	// onLAN and routed are the addresses of the layer 2 Service and of the BGP Service.
@@ -46,10 +47,12 @@ const (
 	pool   = "-pool"
 )
 
-// lastNumber is the last byte of the address that was used last. No test uses an address of an earlier one.
+// lastNumber is the last byte of the address that was used last. No test uses an address of an
+// earlier one.
 var lastNumber byte = 100
 
-// newSite waits until the cluster has recovered from earlier tests. The site has no pods and no Services yet.
+// newSite waits until the cluster has recovered from earlier tests. The site has no pods and no
+// Services yet.
 func newSite(t *testing.T, l *lab.Lab, app string) *site {
 	t.Helper()
 	s := &site{Lab: l, t: t, ctx: herald.Begin(t, l), app: app}
@@ -76,7 +79,8 @@ func (s *site) addressOfVictim(network lab.Network) netip.Addr {
 	}
 }
 
-// later repairs something after the test. If the test has failed, its output has the state before the repair.
+// later repairs something after the test. If the test has failed, its output has the state before
+// the repair.
 func (s *site) later(repair func(context.Context) error) {
 	s.t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), patience)
@@ -196,7 +200,8 @@ func (s *site) createService(suffix string, policy corev1.ServiceExternalTraffic
 	must.Get(s.Client().CoreV1().Services("default").Create(s.ctx, svc, metav1.CreateOptions{}))(s.t)
 }
 
-// awaitServedBy waits until the first in the election among the nodes answers on the LAN, and all of them are in the route and in the list.
+// awaitServedBy waits until the first in the election among the nodes answers on the LAN, and all
+// of them are in the route and in the list.
 func (s *site) awaitServedBy(nodes ...lab.Host) {
 	s.t.Helper()
 	s.awaitOwner(herald.Only(herald.Ranking(s.onLAN, nodes)[0]))
@@ -262,8 +267,8 @@ func (s *site) awaitHealthy() {
 	s.must(herald.AwaitFit(ctx, s.Lab))
 }
 
-// checkTime logs how long something has taken. The limit has room for a busy machine, but is shorter than the time that Kubernetes needs to notice
-// a fault.
+// checkTime logs how long something has taken. The limit has room for a busy machine, but is
+// shorter than the time that Kubernetes needs to notice a fault.
 func (s *site) checkTime(what string, since time.Time) {
 	s.t.Helper()
 	const limit = 30 * time.Second

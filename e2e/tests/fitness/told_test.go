@@ -36,13 +36,15 @@ func (s *site) plugin(ctx context.Context, line string) string {
 	return text + err.Error()
 }
 
-// awaitTold waits until a command of the plugin prints all texts. A text that begins with "!" must be absent.
+// awaitTold waits until a command of the plugin prints all texts. A text that begins with "!" must
+// be absent.
 func (s *site) awaitTold(line string, texts ...string) {
 	s.t.Helper()
 	s.awaitTexts("kubectl herald "+line, texts, func(ctx context.Context) string { return s.plugin(ctx, line) })
 }
 
-// awaitCondition waits until the condition Announced of a Service, as "STATUS REASON: MESSAGE", has all texts.
+// awaitCondition waits until the condition Announced of a Service, as "STATUS REASON: MESSAGE", has
+// all texts.
 func (s *site) awaitCondition(service string, texts ...string) {
 	s.t.Helper()
 	s.awaitTexts("the condition of "+s.app+service, texts, func(ctx context.Context) string {
@@ -82,7 +84,8 @@ func (s *site) awaitAnnounced() {
 	}
 }
 
-// checkNoWarning checks that Herald has recorded no warning since the clients started, and that the plugin has nothing to say.
+// checkNoWarning checks that Herald has recorded no warning since the clients started, and that the
+// plugin has nothing to say.
 func (s *site) checkNoWarning() {
 	s.t.Helper()
 	events := must.Get(s.Client().CoreV1().Events("").List(s.ctx, metav1.ListOptions{FieldSelector: "type=" + corev1.EventTypeWarning}))(s.t)

@@ -15,8 +15,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// implementations are the BGP implementations that the benchmarks compare. The package comment of internal/bgp has the results.
-// Each establish function opens a session with every router, and returns a function that counts the UPDATEs received.
+// implementations are the BGP implementations that the benchmarks compare. The package comment of
+// internal/bgp has the results. Each establish function opens a session with every router, and
+// returns a function that counts the UPDATEs received.
 var implementations = []struct {
 	name      string
 	establish func(b *testing.B, routers []netip.AddrPort) (updatesReceived func() uint64)
@@ -106,7 +107,8 @@ func memory() uint64 {
 	return m.HeapAlloc + m.StackInuse
 }
 
-// BenchmarkIdleSession measures the cost of a session without routes. The scripted routers cost the same in each case.
+// BenchmarkIdleSession measures the cost of a session without routes. The scripted routers cost the
+// same in each case.
 func BenchmarkIdleSession(b *testing.B) {
 	const sessions = 50
 	for _, implementation := range implementations {
@@ -156,8 +158,8 @@ func tenThousandRoutes(a lb.Attributes) []lb.Route {
 	return routes
 }
 
-// BenchmarkTenThousandRoutes measures the time until two routers have all routes, and the time until both have received
-// a new community for each route.
+// BenchmarkTenThousandRoutes measures the time until two routers have all routes, and the time
+// until both have received a new community for each route.
 func BenchmarkTenThousandRoutes(b *testing.B) {
 	for b.Loop() {
 		routers := []*testRouter{

@@ -153,7 +153,8 @@ func TestChangedTimersDoNotResetTheSession(t *testing.T) {
 	first := awaitState(t, s, "tor", established(0))
 	p.Nodes, p.BFD, p.ConnectTime, p.KeepaliveTime = []lb.NodeName{"node1"}, &lb.BFDProfile{}, 5*time.Second, 100*time.Millisecond
 	s.Set([]lb.Session{{Peer: p}})
-	// Wait for more than 10 KEEPALIVEs. With the previous keepalive time of 30 s, the wait would time out.
+	// Wait for more than 10 KEEPALIVEs. With the previous keepalive time of 30 s, the wait would
+	// time out.
 	checkSameSession(t, first, awaitState(t, s, "tor", func(st lb.SessionState) bool { return st.Messages.KeepalivesSent > 10 }))
 
 	p.RouterID = netip.MustParseAddr("192.0.2.98")

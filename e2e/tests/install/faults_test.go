@@ -51,7 +51,8 @@ func TestControllerFaults(t *testing.T) {
 	}
 }
 
-// checkKept checks that every later resource version of a Service has the same addresses and annotations as svc. Conditions may change.
+// checkKept checks that every later resource version of a Service has the same addresses and
+// annotations as svc. Conditions may change.
 func checkKept(ctx context.Context, t *testing.T, svc *corev1.Service) {
 	t.Helper()
 	services := cluster.Client().CoreV1().Services(svc.Namespace)
@@ -113,7 +114,8 @@ func TestSpeakerFaults(t *testing.T) {
 	addresses := reachableService(ctx, t, "speaker-faults")
 	first := owner(ctx, t, addresses, herald.AnyHost)
 
-	// TestFrozenSpeaker in e2e/tests/layer2 also checks that another node takes over after --l2-restart-time.
+	// TestFrozenSpeaker in e2e/tests/layer2 also checks that another node takes over after
+	// --l2-restart-time.
 	t.Run("another node answers on behalf of a killed speaker, until that speaker runs again", func(t *testing.T) {
 		pod := must.Get(herald.Speaker(ctx, cluster, first))(t)
 		// A frozen kubelet does not restart the speaker.
@@ -160,8 +162,9 @@ func freezeKubelet(ctx context.Context, t *testing.T, node lab.Host) (continueKu
 	return continueKubelet
 }
 
-// withoutFailures keeps opening connections while it calls "run", and reports the connections that fail. A reset does not count as a failure,
-// because connections may be reset when an address moves to another node (see Clients.Failures).
+// withoutFailures keeps opening connections while it calls "run", and reports the connections that
+// fail. A reset does not count as a failure, because connections may be reset when an address moves
+// to another node (see Clients.Failures).
 func withoutFailures(ctx context.Context, t *testing.T, addresses []netip.Addr, run func()) {
 	t.Helper()
 	clients := must.Get(herald.StartSlowClients(ctx, cluster, lab.Client, addresses))(t)
@@ -176,7 +179,8 @@ func withoutFailures(ctx context.Context, t *testing.T, addresses []netip.Addr, 
 	}
 }
 
-// awaitReachable waits until exactly one node answers for the addresses, and the client can connect. The filter "wanted" must accept that node.
+// awaitReachable waits until exactly one node answers for the addresses, and the client can
+// connect. The filter "wanted" must accept that node.
 func awaitReachable(ctx context.Context, t *testing.T, addresses []netip.Addr, wanted func(lab.Host) bool) {
 	t.Helper()
 	owner(ctx, t, addresses, wanted)
@@ -269,8 +273,8 @@ func TestAPIServerOutage(t *testing.T) {
 	})
 }
 
-// awaitAPIServer waits until a Service can be created. After the API server is ready, it still needs some time to read
-// which cluster IPs are in use.
+// awaitAPIServer waits until a Service can be created. After the API server is ready, it still
+// needs some time to read which cluster IPs are in use.
 func awaitAPIServer(ctx context.Context, t *testing.T) {
 	t.Helper()
 	err := herald.Await(ctx, "the API server to accept Services", func(ctx context.Context) error {

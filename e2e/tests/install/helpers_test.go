@@ -25,7 +25,8 @@ func last(text string, lines int) string {
 	return strings.Join(all[max(0, len(all)-lines):], "")
 }
 
-// service creates a Service of type LoadBalancer for the web pods. The Service is deleted at the end of the test.
+// service creates a Service of type LoadBalancer for the web pods. The Service is deleted at the
+// end of the test.
 func service(ctx context.Context, t *testing.T, name string, options ...func(*corev1.Service)) *corev1.Service {
 	t.Helper()
 	svc := &corev1.Service{
@@ -70,7 +71,8 @@ func annotation(key, value string) func(*corev1.Service) {
 	return func(svc *corev1.Service) { svc.Annotations = map[string]string{key: value} }
 }
 
-// reachableService creates a dual-stack Service, waits until the client can connect to it, and returns its addresses.
+// reachableService creates a dual-stack Service, waits until the client can connect to it, and
+// returns its addresses.
 func reachableService(ctx context.Context, t *testing.T, name string) []netip.Addr {
 	t.Helper()
 	addresses := awaitAddresses(ctx, t, service(ctx, t, name, dualStack), 2)
@@ -107,7 +109,8 @@ func get(ctx context.Context, from lab.Host, address netip.Addr, path string) (a
 	return strings.TrimSpace(answer), err
 }
 
-// owner waits until exactly one node answers for all addresses, and returns that node. The filter "wanted" must accept the node.
+// owner waits until exactly one node answers for all addresses, and returns that node. The filter
+// "wanted" must accept the node.
 func owner(ctx context.Context, t *testing.T, addresses []netip.Addr, wanted func(lab.Host) bool) lab.Host {
 	t.Helper()
 	var node lab.Host

@@ -139,8 +139,8 @@ func tokenAndPort(ctx context.Context, t *testing.T, p *corev1.Pod, container st
 	return strings.Contains(files, "token"), strings.Contains(sockets, "pid="+pid+",")
 }
 
-// fingerprint returns all objects of the manifest, and the name and restart count of each Herald pod. It omits the statuses of the
-// objects, because statuses change by themselves.
+// fingerprint returns all objects of the manifest, and the name and restart count of each Herald
+// pod. It omits the statuses of the objects, because statuses change by themselves.
 func fingerprint(ctx context.Context, t *testing.T) string {
 	t.Helper()
 	var list unstructured.UnstructuredList

@@ -17,11 +17,12 @@ import (
 // root is the root directory of the repository.
 const root = "../../.."
 
-// cluster is the lab that all tests share. It has Herald, a pool on the LAN, and three web pods with the label app=web. Each
-// test creates its own Services.
+// cluster is the lab that all tests share. It has Herald, a pool on the LAN, and three web pods
+// with the label app=web. Each test creates its own Services.
 var cluster *lab.Lab
 
-// installed contains Herald's pods as they were right after the installation. It is empty if an earlier run has installed Herald.
+// installed contains Herald's pods as they were right after the installation. It is empty if an
+// earlier run has installed Herald.
 var installed []corev1.Pod
 
 func TestMain(m *testing.M) {

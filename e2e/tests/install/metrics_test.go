@@ -58,7 +58,8 @@ func TestMetrics(t *testing.T) {
 	}
 }
 
-// endpoints returns the metrics endpoints of the controller and of a speaker. It maps each endpoint to the start of a line that the endpoint must serve.
+// endpoints returns the metrics endpoints of the controller and of a speaker. It maps each endpoint
+// to the start of a line that the endpoint must serve.
 func endpoints(ctx context.Context, t *testing.T) map[string]string {
 	t.Helper()
 	controller := must.Get(herald.LeadingController(ctx, cluster))(t)
@@ -68,7 +69,8 @@ func endpoints(ctx context.Context, t *testing.T) map[string]string {
 	}
 }
 
-// awaitMetric waits until an endpoint serves a metric. It retries, because a new role binding takes a moment to become effective.
+// awaitMetric waits until an endpoint serves a metric. It retries, because a new role binding takes
+// a moment to become effective.
 func awaitMetric(ctx context.Context, t *testing.T, endpoint, metric string) {
 	t.Helper()
 	err := herald.Await(ctx, metric+" at "+endpoint, func(ctx context.Context) error {

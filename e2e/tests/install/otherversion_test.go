@@ -39,7 +39,8 @@ func current() (string, error) {
 	return string(found[2]), nil
 }
 
-// loadOther builds the current source with the version number in the constant "other", and loads the images on the nodes.
+// loadOther builds the current source with the version number in the constant "other", and loads
+// the images on the nodes.
 func loadOther(ctx context.Context, l *lab.Lab) error {
 	dir, err := os.MkdirTemp("", "herald-upgrade-")
 	if err != nil {

@@ -20,7 +20,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab/router"
 )
 
-// announcedByBGP has two pools: one for the Service "routed", and one for new Services. The second pool has no advertisement.
+// announcedByBGP has two pools: one for the Service "routed", and one for new Services. The second
+// pool has no advertisement.
 var announcedByBGP = withSlowBFD.Replace(manifests.BGP) + `---
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
@@ -28,11 +29,12 @@ metadata: {name: new, namespace: metallb-system}
 spec: {addresses: [10.200.0.0/16], autoAssign: false}
 `
 
-// withSlowBFD lets BFD wait for three seconds instead of 300 ms. A busy machine can delay the router for
-// longer than 300 ms, and then all nodes lose their routes at once.
+// withSlowBFD lets BFD wait for three seconds instead of 300 ms. A busy machine can delay the
+// router for longer than 300 ms, and then all nodes lose their routes at once.
 var withSlowBFD = strings.NewReplacer("detectMultiplier: 3\n", "detectMultiplier: 30\n")
 
-// Clients on the LAN and behind a router open connections while Herald is downgraded to another version and upgraded again.
+// Clients on the LAN and behind a router open connections while Herald is downgraded to another
+// version and upgraded again.
 func TestDowngradeAndUpgrade(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Minute)
 	defer cancel()
@@ -86,7 +88,8 @@ func replace(ctx context.Context, t *testing.T, version string) {
 	t.Logf("update took %v; %d new Services, longest wait for an address %v", took, len(created), slices.MaxFunc(created, longer).Took())
 }
 
-// explain prints events, nodes and pods if the test has failed. They show whether Kubernetes wrongly considered pods dead on a busy machine.
+// explain prints events, nodes and pods if the test has failed. They show whether Kubernetes
+// wrongly considered pods dead on a busy machine.
 func explain(ctx context.Context, t *testing.T) {
 	if !t.Failed() {
 		return

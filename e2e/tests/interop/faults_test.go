@@ -32,10 +32,11 @@ var faults = []fault{
 }
 
 const (
-	// gap is how long a link fails. It is longer than the hold time and the detection time of BFD on the pages.
+	// gap is how long a link fails. It is longer than the hold time and the detection time of BFD
+	// on the pages.
 	gap = 5 * time.Second
-	// patience limits one attempt to recover. It is shorter than the waits that the pages must avoid: 30 s or more for a router that holds a
-	// session down, and 90 s for the default hold time.
+	// patience limits one attempt to recover. It is shorter than the waits that the pages must
+	// avoid: 30 s or more for a router that holds a session down, and 90 s for the default hold time.
 	patience = 20 * time.Second
 )
 
@@ -66,7 +67,8 @@ func (s *site) awaitService(ctx context.Context, nodes []lab.Host) error {
 	return herald.Await(ctx, "clients to be served", s.checkClients)
 }
 
-// checkClients sends requests from behind the router: enough of them to reach each next hop and each pod.
+// checkClients sends requests from behind the router: enough of them to reach each next hop and
+// each pod.
 func (s *site) checkClients(ctx context.Context) error {
 	const requests = 20
 	for _, a := range s.addresses {

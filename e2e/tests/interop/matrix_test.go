@@ -49,7 +49,8 @@ type target interface {
 var implementations = []struct {
 	name   string
 	router func(*testing.T, *lab.Lab) target
-	// lacks lists the capabilities that the router does not have. The documentation page gives the reasons.
+	// lacks lists the capabilities that the router does not have. The documentation page gives the
+	// reasons.
 	lacks []string
 }{
 	{"FRR", func(_ *testing.T, l *lab.Lab) target { return router.NewFRR(l, routerHost) }, nil},
@@ -223,7 +224,8 @@ func configuration(sessions []*session) router.Config {
 	return c
 }
 
-// newSession returns the session with the given number. It adds the session's source address to the host of the speaker.
+// newSession returns the session with the given number. It adds the session's source address to the
+// host of the speaker.
 func newSession(t *testing.T, l *lab.Lab, r target, c capability, g *group, number int) *session {
 	t.Helper()
 	own, remote := lab.AddressesOf(g.host), lab.AddressesOf(routerHost)
@@ -412,8 +414,8 @@ func (s *session) checkWithdrawal() {
 	s.awaitRoutes(s.routes)
 }
 
-// checkGracefulRestart checks that the router keeps the routes while the speaker is down. After the restart, the router must remove
-// the routes that the speaker no longer advertises.
+// checkGracefulRestart checks that the router keeps the routes while the speaker is down. After the
+// restart, the router must remove the routes that the speaker no longer advertises.
 func (s *session) checkGracefulRestart() {
 	s.speaker.end(syscall.SIGTERM)
 	await(s.t, "the end of the session", func(ctx context.Context) error {
@@ -461,7 +463,8 @@ func markdown(t *table.Table) string {
 	return out.String()
 }
 
-// checkPage checks that the documentation page shows the result. With the flag -update, it writes the result into the page.
+// checkPage checks that the documentation page shows the result. With the flag -update, it writes
+// the result into the page.
 func checkPage(t *testing.T, result string) {
 	t.Helper()
 	text, err := os.ReadFile(page)

@@ -23,8 +23,9 @@ import (
 // root is the root directory of the repository.
 const root = "../../.."
 
-// TestPages runs the documentation as it is written, timers included: Herald's objects on the page "Routers", and the configuration and the
-// commands on the page of each router. A client behind the router must be served again after each of the faults.
+// TestPages runs the documentation as it is written, timers included: Herald's objects on the page
+// "Routers", and the configuration and the commands on the page of each router. A client behind the
+// router must be served again after each of the faults.
 func TestPages(t *testing.T) {
 	l := newCluster(t)
 	for _, p := range []struct {
@@ -70,7 +71,8 @@ func newCluster(t *testing.T) *lab.Lab {
 	return l
 }
 
-// objectsFor returns the objects on the page "Routers", with the change that the page of a router asks for.
+// objectsFor returns the objects on the page "Routers", with the change that the page of a router
+// asks for.
 func objectsFor(t *testing.T, page string) string {
 	t.Helper()
 	objects := codeBlocks(t, "_index", "yaml")[0]
@@ -120,7 +122,8 @@ type site struct {
 	addresses []netip.Addr
 }
 
-// newSite starts the router, applies Herald's objects, and waits for the routes. The router runs until the test ends.
+// newSite starts the router, applies Herald's objects, and waits for the routes. The router runs
+// until the test ends.
 func newSite(t *testing.T, l *lab.Lab, r forwarder, config, objects string) *site {
 	s := &site{lab: l, router: r, config: router.Config{Text: config}}
 	t.Cleanup(func() { must.Succeed(t, r.Stop(context.Background())) })
@@ -132,7 +135,8 @@ func newSite(t *testing.T, l *lab.Lab, r forwarder, config, objects string) *sit
 	return s
 }
 
-// checkCommands runs the commands that a page gives for checking the result. Each must show the first node.
+// checkCommands runs the commands that a page gives for checking the result. Each must show the
+// first node.
 func (s *site) checkCommands(t *testing.T, commands string) {
 	for command := range strings.Lines(commands) {
 		await(t, "the result of "+command, func(ctx context.Context) error {
@@ -145,7 +149,8 @@ func (s *site) checkCommands(t *testing.T, commands string) {
 	}
 }
 
-// awaitRouter waits until the router has routes from exactly these nodes, forwards by these routes, and watches the nodes if it has BFD.
+// awaitRouter waits until the router has routes from exactly these nodes, forwards by these routes,
+// and watches the nodes if it has BFD.
 func (s *site) awaitRouter(ctx context.Context, nodes []lab.Host) error {
 	return herald.Await(ctx, fmt.Sprintf("the router to use %v", nodes), func(ctx context.Context) error {
 		for _, a := range s.addresses {

@@ -28,7 +28,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// This test binary also runs on the hosts of a lab. There it executes one of these functions instead of the tests.
+// This test binary also runs on the hosts of a lab. There it executes one of these functions
+// instead of the tests.
 var programs = map[string]func() error{
 	"speaker": runSpeaker,
 	"bfd":     func() error { return bfd.Serve(os.Stdin, os.Stdout) },
@@ -68,7 +69,8 @@ type process[Request, Reply any] struct {
 	ended    sync.Once
 }
 
-// start starts a program on a host. The program runs until the method end is called or the test t ends. t may be a parent of the current test.
+// start starts a program on a host. The program runs until the method end is called or the test t
+// ends. t may be a parent of the current test.
 func start[Request, Reply any](t *testing.T, l *lab.Lab, host lab.Host, program string) (*process[Request, Reply], error) {
 	command, err := l.Command(context.Background(), host, programCommand(program)...)
 	if err != nil {
@@ -140,8 +142,8 @@ type speaker = process[wanted, current]
 // handoverTime is how long BFD keeps running after BGP has stopped, as in Herald's speaker.
 const handoverTime = 500 * time.Millisecond
 
-// runSpeaker runs until it gets SIGTERM. Each request sets the wanted state and returns the current state.
-// To read the state without a change, repeat the last request.
+// runSpeaker runs until it gets SIGTERM. Each request sets the wanted state and returns the current
+// state. To read the state without a change, repeat the last request.
 func runSpeaker() error {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	logger := log.NewLogfmtLogger(log.NewSyncWriter(os.Stderr))

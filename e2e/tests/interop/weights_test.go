@@ -32,8 +32,9 @@ var (
 	service6 = netip.MustParseAddr("2001:db8:51::1")
 )
 
-// TestWeights checks that FRR, with the configuration in the documentation, spreads connections by the weights of the nodes. It
-// also counts the connections that move to another node when a weight changes.
+// TestWeights checks that FRR, with the configuration in the documentation, spreads connections by
+// the weights of the nodes. It also counts the connections that move to another node when a weight
+// changes.
 func TestWeights(t *testing.T) {
 	l := newLab(t, "weights", 3)
 	frr := router.NewFRR(l, lab.Router)
@@ -65,8 +66,9 @@ const (
 	firstPort   = 10_000
 )
 
-// service listens on the same address on all nodes. Each connection is one UDP packet: the router chooses the node by the
-// addresses and ports alone. With TCP, the router would choose by the random hash of the client's socket, because all hosts share one kernel.
+// service listens on the same address on all nodes. Each connection is one UDP packet: the router
+// chooses the node by the addresses and ports alone. With TCP, the router would choose by the
+// random hash of the client's socket, because all hosts share one kernel.
 type service struct {
 	lab *lab.Lab
 
@@ -106,8 +108,8 @@ func (s *service) receive(conn *net.UDPConn, node lab.Host) {
 	}
 }
 
-// connect sends one packet per source port from a client behind the router. Every call uses the same ports. It returns the node that
-// received each packet.
+// connect sends one packet per source port from a client behind the router. Every call uses the
+// same ports. It returns the node that received each packet.
 func (s *service) connect(t *testing.T) map[int]lab.Host {
 	t.Helper()
 	s.mu.Lock()
@@ -144,7 +146,8 @@ func sendFromOtherPorts(received map[int]lab.Host) error {
 	return nil
 }
 
-// checkSpread checks that each node gets connections in proportion to its weight. The tolerance is 5 percent of all connections.
+// checkSpread checks that each node gets connections in proportion to its weight. The tolerance is
+// 5 percent of all connections.
 func checkSpread(t *testing.T, nodes map[int]lab.Host, weights []int) {
 	t.Helper()
 	counts := map[lab.Host]int{}
@@ -168,7 +171,8 @@ func countMoved(before, after map[int]lab.Host) (moved int) {
 	return moved
 }
 
-// startNodes starts a speaker on each node, with the objects on the page "Routers". Each speaker advertises the Service with its own weight.
+// startNodes starts a speaker on each node, with the objects on the page "Routers". Each speaker
+// advertises the Service with its own weight.
 func startNodes(t *testing.T, l *lab.Lab, weights []int) (speakers []*speaker) {
 	t.Helper()
 	for _, node := range l.NodeNames() {
@@ -213,7 +217,8 @@ func documentedPeer(t *testing.T) lb.Peer {
 	return c.Peers[0]
 }
 
-// awaitMultipath waits until the router's kernel sends packets to all nodes, with shares in proportion to the weights.
+// awaitMultipath waits until the router's kernel sends packets to all nodes, with shares in
+// proportion to the weights.
 func awaitMultipath(t *testing.T, l *lab.Lab, weights []int) {
 	t.Helper()
 	await(t, "the routes in the kernel", func(ctx context.Context) error {
@@ -228,7 +233,8 @@ func awaitMultipath(t *testing.T, l *lab.Lab, weights []int) {
 	})
 }
 
-// hasShares reports whether the next hops are the nodes, with these weights. FRR rounds the weights to whole percentages.
+// hasShares reports whether the next hops are the nodes, with these weights. FRR rounds the weights
+// to whole percentages.
 func hasShares(r router.KernelRoute, weights []int) bool {
 	var got []int
 	for i := range weights {

@@ -1,6 +1,7 @@
 //go:build e2e
 
-// These tests follow the how-to for the address of the API server: kubeadm creates a cluster of three control-plane nodes behind that address.
+// These tests follow the how-to for the address of the API server: kubeadm creates a cluster of
+// three control-plane nodes behind that address.
 package kubeadm
 
 import (
@@ -50,7 +51,8 @@ func TestMain(m *testing.M) {
 	}.Run(m)
 }
 
-// printMemberLogs shows whether the address has moved, and why. A move resets the connections of kubeadm and kubectl.
+// printMemberLogs shows whether the address has moved, and why. A move resets the connections of
+// kubeadm and kubectl.
 func printMemberLogs(l *lab.Lab) {
 	for _, node := range l.NodeNames() {
 		files, _ := filepath.Glob(l.NodeFile(node, "/var/log/pods/kube-system_herald-api-server-address*/*/*.log"))
@@ -121,7 +123,8 @@ spec: {type: LoadBalancer, ports: [{port: 80}]}
 	must.Succeed(t, cluster.Delete(ctx, objects))
 }
 
-// The DaemonSet is that for k3s, with the secret of kubeadm. It provides a second address, in the other IP family.
+// The DaemonSet is that for k3s, with the secret of kubeadm. It provides a second address, in the
+// other IP family.
 func TestDaemonSet(t *testing.T) {
 	ctx, _ := begin(t)
 	second := netip.MustParseAddr("fd00:10::10")

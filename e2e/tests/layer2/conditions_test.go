@@ -129,7 +129,8 @@ func conditionOf(ctx context.Context, t *testing.T, service, kind string) metav1
 	return metav1.Condition{}
 }
 
-// awaitCondition waits until a condition of a Service equals want, which has the form "status reason message".
+// awaitCondition waits until a condition of a Service equals want, which has the form
+// "status reason message".
 func awaitCondition(ctx context.Context, t *testing.T, service, kind, want string) {
 	t.Helper()
 	await(ctx, t, fmt.Sprintf("condition %s of Service %s to be %q", kind, service, want), func(ctx context.Context) error {

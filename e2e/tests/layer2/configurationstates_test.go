@@ -13,8 +13,9 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/must"
 )
 
-// Each write of a process wakes that process, often before its cache shows the write. It must not count itself as another program.
-// Herald restores an object three times without a pause, so after three deletions a single write too many causes a report.
+// Each write of a process wakes that process, often before its cache shows the write. It must not
+// count itself as another program. Herald restores an object three times without a pause, so after
+// three deletions a single write too many causes a report.
 func TestDeletingTheConfigurationStatesIsNoContest(t *testing.T) {
 	ctx := herald.Begin(t, cluster)
 	for range 3 {
@@ -40,7 +41,8 @@ func configurationStates(ctx context.Context, flags ...string) (string, error) {
 	return string(output), err
 }
 
-// checkNodeProblem checks that users see a problem of a node in the table of kubectl, and that it does not count as an error in the configuration.
+// checkNodeProblem checks that users see a problem of a node in the table of kubectl, and that it
+// does not count as an error in the configuration.
 func checkNodeProblem(ctx context.Context, t *testing.T, text string) {
 	t.Helper()
 	if table := must.Get(configurationStates(ctx))(t); !strings.Contains(table, text) {

@@ -20,14 +20,15 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// Connections stay open when their address moves between healthy nodes: when a node is drained, and when it returns to service. With
-// drainTime 0s, all clients switch to the new owner at once.
+// Connections stay open when their address moves between healthy nodes: when a node is drained, and
+// when it returns to service. With drainTime 0s, all clients switch to the new owner at once.
 func TestConnectionsStayOpenWhenAddressesMove(t *testing.T) {
 	ctx := herald.Begin(t, cluster)
 	const count = 50
 	addresses, owner, next := announce(ctx, t, "connections", dualStack)
-	// Connect from the router, because awaitOwner sends its requests from the host "client". That host learns the new owner's MAC
-	// address from the replies, so its connections would move too early.
+	// Connect from the router, because awaitOwner sends its requests from the host "client". That
+	// host learns the new owner's MAC address from the replies, so its connections would move too
+	// early.
 	open, err := herald.OpenConnections(ctx, cluster, lab.Router, addresses, count)
 	must.Succeed(t, err)
 	defer open.Stop()
@@ -48,11 +49,13 @@ func TestConnectionsStayOpenWhenAddressesMove(t *testing.T) {
 	})
 }
 
-// An operator runs kubectl drain and kubectl uncordon, without the exclude label. The connections go through the drained node to pods on other nodes.
+// An operator runs kubectl drain and kubectl uncordon, without the exclude label. The connections
+// go through the drained node to pods on other nodes.
 func TestConnectionsStayOpenWhenANodeIsCordonedAndDrained(t *testing.T) {
 	ctx := herald.Begin(t, cluster)
 	const count = 50
-	// The Service selects only the pods on other nodes: Herald cannot keep the connections to an evicted pod open.
+	// The Service selects only the pods on other nodes: Herald cannot keep the connections to an
+	// evicted pod open.
 	addresses := service(ctx, t, "cordon", dualStack, func(svc *corev1.Service) { svc.Spec.Selector["test"] = "cordon" })
 	advertise(ctx, t, "cordon")
 	owner := first(addresses[0], all()...)
@@ -98,8 +101,9 @@ func checkOpen(t *testing.T, open *herald.Connections, count int) {
 	}
 }
 
-// A node cannot distinguish a short isolation of its switch port from a failure of all other nodes, so it takes over their addresses.
-// When the isolation ends, the node must not redirect the clients of these addresses to itself.
+// A node cannot distinguish a short isolation of its switch port from a failure of all other nodes,
+// so it takes over their addresses. When the isolation ends, the node must not redirect the clients
+// of these addresses to itself.
 func TestConnectionsStayOpenWhenAnIsolatedNodeReturns(t *testing.T) {
 	ctx := herald.Begin(t, cluster)
 	const count = 20
@@ -108,8 +112,9 @@ func TestConnectionsStayOpenWhenAnIsolatedNodeReturns(t *testing.T) {
 	takeovers := func(node lab.Host) string { // an isolated node cannot write a status
 		return onNode(ctx, t, node, "cat /var/log/"+herald.Namespace+`_speaker-*.log | grep 'service announced.*default/isolation' | wc -l`)
 	}
-	// End each isolation in the pause between two gratuitous frames. The node needs a few milliseconds to notice the end, and a frame
-	// sent in that time would redirect the clients. A test that stalls misses the pause, so it repeats the isolation.
+	// End each isolation in the pause between two gratuitous frames. The node needs a few
+	// milliseconds to notice the end, and a frame sent in that time would redirect the clients. A
+	// test that stalls misses the pause, so it repeats the isolation.
 	for _, isolation := range []struct {
 		node          lab.Host
 		afterTakeover time.Duration
@@ -164,10 +169,12 @@ func awaitGrowth(ctx context.Context, t *testing.T, node lab.Host, series string
 	must.Succeed(t, herald.AwaitSpeakerMetric(ctx, cluster, node, series, func(now float64) bool { return now > before }))
 }
 
-// idleForASecond matches the output of "ss --info" for a connection that has sent nothing for 1,000 ms or more.
+// idleForASecond matches the output of "ss --info" for a connection that has sent nothing for 1,000
+// ms or more.
 var idleForASecond = regexp.MustCompile(`lastsnd:\d{4}`)
 
-// awaitGuard waits until one speaker has held a connection to another for a second. Only then does the end of that connection count as a crash.
+// awaitGuard waits until one speaker has held a connection to another for a second. Only then does
+// the end of that connection count as a crash.
 func awaitGuard(ctx context.Context, t *testing.T, guard, guarded lab.Host) {
 	t.Helper()
 	await(ctx, t, fmt.Sprintf("%s to hold a connection to %s", guard, guarded), func(ctx context.Context) error {
@@ -179,8 +186,8 @@ func awaitGuard(ctx context.Context, t *testing.T, guard, guarded lab.Host) {
 	})
 }
 
-// With spanning tree, the port of a switch drops all packets for some time after a cable is plugged in. externalTrafficPolicy is Local, so
-// that no connection depends on the disconnected node.
+// With spanning tree, the port of a switch drops all packets for some time after a cable is plugged
+// in. externalTrafficPolicy is Local, so that no connection depends on the disconnected node.
 func TestConnectionsStayOpenWhileSpanningTreeBlocksAPort(t *testing.T) {
 	ctx := herald.Begin(t, cluster)
 	const count = 20
@@ -199,10 +206,11 @@ func TestConnectionsStayOpenWhileSpanningTreeBlocksAPort(t *testing.T) {
 	checkOpen(t, open, 2*count)
 }
 
-// The clients are behind a router, and all their connections go to one node, "home". externalTrafficPolicy is Local, so no other node takes part.
+// The clients are behind a router, and all their connections go to one node, "home".
+// externalTrafficPolicy is Local, so no other node takes part.
 //
-// To check a neighbor entry, the router's kernel first sends a unicast request to "home". If "home" does not answer, the router asks all hosts.
-// The test triggers this check after each step.
+// To check a neighbor entry, the router's kernel first sends a unicast request to "home". If "home"
+// does not answer, the router asks all hosts. The test triggers this check after each step.
 func TestConnectionsStayOpenWhileNodesAndSpeakersRestart(t *testing.T) {
 	ctx := herald.Begin(t, cluster)
 	const count = 20
@@ -240,8 +248,8 @@ func TestConnectionsStayOpenWhileNodesAndSpeakersRestart(t *testing.T) {
 	probe := "ip neigh replace %s lladdr " + mac(home).String() + " dev eth0 nud probe"
 	crash := func() {
 		crashSpeaker(ctx, t, home, func() {
-			// Wait until another speaker answers with the MAC address of the node "home". It does so once it has noticed the crash,
-			// which takes some milliseconds.
+			// Wait until another speaker answers with the MAC address of the node "home". It does
+			// so once it has noticed the crash, which takes some milliseconds.
 			awaitOwner(ctx, t, addresses, home)
 			setEntries("ip neigh delete %s dev eth0")
 			check("while the speaker is gone")

@@ -21,7 +21,8 @@ func fromClient(ctx context.Context, args ...string) (*exec.Cmd, error) {
 	return cluster.Command(ctx, lab.Client, args...)
 }
 
-// watchOwners sends an ARP request from the client every 20 ms. The returned function stops the requests and returns the replies.
+// watchOwners sends an ARP request from the client every 20 ms. The returned function stops the
+// requests and returns the replies.
 func watchOwners(ctx context.Context, t *testing.T, address netip.Addr) (stop func() []arping.Reply) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(ctx)
@@ -42,7 +43,8 @@ func watchOwners(ctx context.Context, t *testing.T, address netip.Addr) (stop fu
 	}
 }
 
-// ownersOf returns the hosts that answered, in order of time. The entry is "both" where two hosts answered the same request.
+// ownersOf returns the hosts that answered, in order of time. The entry is "both" where two hosts
+// answered the same request.
 func ownersOf(replies []arping.Reply) (owners []string) {
 	byRequest := map[int]string{}
 	last := 0
@@ -66,8 +68,9 @@ func ownersOf(replies []arping.Reply) (owners []string) {
 	return owners
 }
 
-// While a speaker is frozen (SIGSTOP), another speaker answers with the MAC address of the frozen speaker's node, and later takes over. When the
-// frozen speaker continues, its addresses move back exactly once.
+// While a speaker is frozen (SIGSTOP), another speaker answers with the MAC address of the frozen
+// speaker's node, and later takes over. When the frozen speaker continues, its addresses move back
+// exactly once.
 func TestFrozenSpeaker(t *testing.T) {
 	ctx := herald.Begin(t, cluster)
 	addresses, owner, next := announce(ctx, t, "frozen", dualStack)
@@ -168,8 +171,9 @@ func TestPartition(t *testing.T) {
 	awaitUnreachable(ctx, t, owner, false)
 }
 
-// awaitUnreachable waits until the speaker of a node reports (want is true) or no longer reports (want is false) that other speakers do not
-// answer on the gossip port. All Pods are Ready in both cases.
+// awaitUnreachable waits until the speaker of a node reports (want is true) or no longer reports
+// (want is false) that other speakers do not answer on the gossip port. All Pods are Ready in both
+// cases.
 func awaitUnreachable(ctx context.Context, t *testing.T, node lab.Host, want bool) {
 	t.Helper()
 	await(ctx, t, fmt.Sprintf("the condition speakersUnreachable of %s: %t", node, want), func(ctx context.Context) error {
@@ -181,7 +185,8 @@ func awaitUnreachable(ctx context.Context, t *testing.T, node lab.Host, want boo
 	})
 }
 
-// The path from the second-ranked node to the owner is broken, so the owner looks dead to that node. The third node still reaches the owner.
+// The path from the second-ranked node to the owner is broken, so the owner looks dead to that
+// node. The third node still reaches the owner.
 func TestABrokenPathBetweenTwoNodesMovesNoAddress(t *testing.T) {
 	ctx := herald.Begin(t, cluster)
 	addresses, owner, next := announce(ctx, t, "path", dualStack)
@@ -204,7 +209,8 @@ func TestFailoverOfAThousandAddresses(t *testing.T) {
 	const count = 1000
 	advertiseAs(ctx, t, "bulk", "ipAddressPools: [bulk]")
 	must.Succeed(t, cluster.Apply(ctx, "{apiVersion: v1, kind: Namespace, metadata: {name: bulk}}"))
-	// The cleanup waits for the deletion: deleting so many Services keeps the speakers busy, which would disturb the next tests.
+	// The cleanup waits for the deletion: deleting so many Services keeps the speakers busy, which
+	// would disturb the next tests.
 	t.Cleanup(func() { kubectl(context.Background(), t, "delete", "namespace", "bulk", "--timeout=5m") })
 	addresses, err := herald.CreateBulkServices(ctx, cluster, "bulk", count)
 	must.Succeed(t, err)

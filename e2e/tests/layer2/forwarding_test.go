@@ -16,9 +16,10 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// After a node fails, packets of old connections arrive at the new owner. kube-proxy there does not know these connections, so the kernel
-// forwards the packets. If that kernel had resolved the Service address to the MAC address of another node, it would redirect the clients
-// to that node, even for new connections.
+// After a node fails, packets of old connections arrive at the new owner. kube-proxy there does not
+// know these connections, so the kernel forwards the packets. If that kernel had resolved the
+// Service address to the MAC address of another node, it would redirect the clients to that node,
+// even for new connections.
 func TestOtherNodesCannotResolveAServiceAddress(t *testing.T) {
 	ctx := herald.Begin(t, cluster)
 	address := service(ctx, t, "forwarding", families["IPv6"])[0]
@@ -39,7 +40,8 @@ func TestOtherNodesCannotResolveAServiceAddress(t *testing.T) {
 	}
 }
 
-// forward makes a node forward a packet to an address, and returns the node's resulting neighbor entry for the address.
+// forward makes a node forward a packet to an address, and returns the node's resulting neighbor
+// entry for the address.
 func forward(t *testing.T, address netip.Addr, node lab.Host) string {
 	t.Helper()
 	run := func(host lab.Host, line string) string {

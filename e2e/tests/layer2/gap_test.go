@@ -15,8 +15,8 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/must"
 )
 
-// While a speaker is replaced, its addresses move to another node and back. Each ARP request must get a reply within half a
-// second.
+// While a speaker is replaced, its addresses move to another node and back. Each ARP request must
+// get a reply within half a second.
 func TestNoRequestIsLostDuringAHandover(t *testing.T) {
 	ctx := herald.Begin(t, cluster)
 	address := service(ctx, t, "gap")[0]

@@ -13,9 +13,10 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/must"
 )
 
-// The Secret with the gossip key is deleted while no controller runs, so the next controller creates a new key. A restarted speaker has only the
-// new key. The lab's light nodes do not update mounted Secrets, so the other speakers must read the new key from the API server.
-// Otherwise, two nodes would answer for the same address.
+// The Secret with the gossip key is deleted while no controller runs, so the next controller
+// creates a new key. A restarted speaker has only the new key. The lab's light nodes do not update
+// mounted Secrets, so the other speakers must read the new key from the API server. Otherwise, two
+// nodes would answer for the same address.
 func TestANewGossipKeyDoesNotSplitTheSpeakers(t *testing.T) {
 	ctx := herald.Begin(t, cluster)
 	addresses := service(ctx, t, "new-key", dualStack)

@@ -18,7 +18,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// addLink gives a node a second link on the LAN, and returns the link's MAC. The link is deleted after the test.
+// addLink gives a node a second link on the LAN, and returns the link's MAC. The link is deleted
+// after the test.
 func addLink(ctx context.Context, t *testing.T, node lab.Host, name string) (mac string) {
 	t.Helper()
 	mac = fmt.Sprintf("02:4c:41:42:01:%02x", lab.AddressesOf(node).V4.As4()[3]+0x80)
@@ -29,7 +30,8 @@ func addLink(ctx context.Context, t *testing.T, node lab.Host, name string) (mac
 	return mac
 }
 
-// awaitMACs waits until exactly these MACs answer for each address. The name of a host stands for the MAC of its eth0.
+// awaitMACs waits until exactly these MACs answer for each address. The name of a host stands for
+// the MAC of its eth0.
 func awaitMACs(ctx context.Context, t *testing.T, addresses []netip.Addr, want ...string) {
 	t.Helper()
 	slices.Sort(want)

@@ -17,8 +17,8 @@ import (
 // root is the root directory of the repository.
 const root = "../../.."
 
-// All tests share a lab with three light nodes, Herald, three web pods and the pools below. Each test creates
-// its own advertisements and Services.
+// All tests share a lab with three light nodes, Herald, three web pods and the pools below. Each
+// test creates its own advertisements and Services.
 var (
 	cluster *lab.Lab
 	objects dynamic.Interface // for Herald's kinds
@@ -46,7 +46,8 @@ func enter(_ context.Context, l *lab.Lab) (err error) {
 	return err
 }
 
-// pools is the layer 2 configuration. Most Services use the pool "lan". Services that request shared addresses use the pool "shared".
+// pools is the layer 2 configuration. Most Services use the pool "lan". Services that request
+// shared addresses use the pool "shared".
 const pools = `
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool

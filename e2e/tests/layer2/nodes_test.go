@@ -54,7 +54,8 @@ func setNetworkUnavailable(ctx context.Context, t *testing.T, node lab.Host, sta
 	must.Succeed(t, err)
 }
 
-// If a node setting makes the address of a Service unreachable, an event on the Service reports the setting.
+// If a node setting makes the address of a Service unreachable, an event on the Service reports the
+// setting.
 func TestMisconfiguredNodes(t *testing.T) {
 	ctx := herald.Begin(t, cluster)
 	addresses := service(ctx, t, "misconfigured")

@@ -12,7 +12,8 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/must"
 )
 
-// The test renames a pool: it deletes the old pool, and creates a new pool with the same address. The announcement must not be interrupted.
+// The test renames a pool: it deletes the old pool, and creates a new pool with the same address.
+// The announcement must not be interrupted.
 func TestARenamedPoolStaysAnnounced(t *testing.T) {
 	t.Parallel()
 	ctx := herald.Begin(t, cluster)
@@ -44,7 +45,8 @@ func TestARenamedPoolStaysAnnounced(t *testing.T) {
 	}
 }
 
-// When a pool is split, its Services keep both addresses. Each address then follows the advertisements of its own pool.
+// When a pool is split, its Services keep both addresses. Each address then follows the
+// advertisements of its own pool.
 func TestASplitPoolIsAnnouncedInPart(t *testing.T) {
 	t.Parallel()
 	ctx := herald.Begin(t, cluster)

@@ -12,7 +12,8 @@ import (
 // interrupt makes tcpdump flush its output and exit.
 var interrupt = os.Interrupt
 
-// lineWatcher receives the error output of a program. It closes the channel "seen" when the output contains the text in the field "until".
+// lineWatcher receives the error output of a program. It closes the channel "seen" when the output
+// contains the text in the field "until".
 type lineWatcher struct {
 	buffer *bytes.Buffer
 	until  string

@@ -9,7 +9,8 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/herald"
 )
 
-// Another load balancer replaces the whole status, including the condition that records the addresses. The announcement must not be interrupted.
+// Another load balancer replaces the whole status, including the condition that records the
+// addresses. The announcement must not be interrupted.
 func TestAServiceStaysAnnouncedWhileItsStatusIsReplaced(t *testing.T) {
 	t.Parallel()
 	ctx := herald.Begin(t, cluster)

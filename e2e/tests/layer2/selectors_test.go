@@ -19,7 +19,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// forFamilies runs a test for each family in parallel. The test receives a name that is valid for a Service.
+// forFamilies runs a test for each family in parallel. The test receives a name that is valid for a
+// Service.
 func forFamilies(t *testing.T, prefix string, test func(ctx context.Context, t *testing.T, name string, family func(*corev1.Service))) {
 	t.Parallel()
 	for family, option := range families {
@@ -43,8 +44,8 @@ func TestElectionWithoutSelectors(t *testing.T) {
 	})
 }
 
-// awaitStatus waits until the only ServiceL2Status of a Service has this node and these links. The status lists no links if all
-// links are permitted.
+// awaitStatus waits until the only ServiceL2Status of a Service has this node and these links. The
+// status lists no links if all links are permitted.
 func awaitStatus(ctx context.Context, t *testing.T, service string, node lab.Host, links ...string) {
 	t.Helper()
 	statuses := advertisements
@@ -140,7 +141,8 @@ func TestEndpointsOfLocalTraffic(t *testing.T) {
 	})
 }
 
-// A new pod on the node that the election prefers is ready, but kube-proxy there does not forward to it yet.
+// A new pod on the node that the election prefers is ready, but kube-proxy there does not forward
+// to it yet.
 func TestANodeWaitsForItsKubeProxy(t *testing.T) {
 	t.Parallel()
 	ctx := herald.Begin(t, cluster)

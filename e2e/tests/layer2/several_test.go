@@ -32,7 +32,8 @@ func severalAddresses(hosts ...byte) (out []netip.Addr) {
 	return out
 }
 
-// announceSeveral creates a Service with local traffic, and waits until its addresses are on different nodes.
+// announceSeveral creates a Service with local traffic, and waits until its addresses are on
+// different nodes.
 func announceSeveral(ctx context.Context, t *testing.T, name string, addresses []netip.Addr, advertisement ...string) placement {
 	t.Helper()
 	advertiseAs(ctx, t, "several", append(advertisement, "ipAddressPools: [several]")...)
@@ -66,7 +67,8 @@ func awaitSpread(ctx context.Context, t *testing.T, name string, addresses []net
 	return homes
 }
 
-// awaitPlacement waits until the condition, the ServiceL2Statuses and the answers to ARP requests agree with a placement.
+// awaitPlacement waits until the condition, the ServiceL2Statuses and the answers to ARP requests
+// agree with a placement.
 func awaitPlacement(ctx context.Context, t *testing.T, name string, want placement) {
 	t.Helper()
 	var texts []string

@@ -66,8 +66,8 @@ func (r *recording) frames() [][]byte {
 // recordings is the number of recordings that have ended.
 var recordings atomic.Int32
 
-// stop ends the recording, and returns all frames sent so far. tcpdump records frames in order, so stop sends a request for an unused
-// address, and waits until that request is recorded.
+// stop ends the recording, and returns all frames sent so far. tcpdump records frames in order, so
+// stop sends a request for an unused address, and waits until that request is recorded.
 func (r *recording) stop(ctx context.Context, t *testing.T) [][]byte {
 	t.Helper()
 	last := netip.AddrFrom4([4]byte{192, 0, 2, byte(recordings.Add(1))})
@@ -84,8 +84,8 @@ func (r *recording) stop(ctx context.Context, t *testing.T) [][]byte {
 	return r.frames()
 }
 
-// framesIn returns the complete frames in a capture file. The file has a header of 24 bytes. Each frame has a header of 16 bytes, with the
-// length in the third word (pcap-savefile(5)).
+// framesIn returns the complete frames in a capture file. The file has a header of 24 bytes. Each
+// frame has a header of 16 bytes, with the length in the third word (pcap-savefile(5)).
 func framesIn(file []byte) (frames [][]byte) {
 	const fileHeader, frameHeader = 24, 16
 	for rest := file[min(fileHeader, len(file)):]; len(rest) >= frameHeader; {
@@ -98,7 +98,8 @@ func framesIn(file []byte) (frames [][]byte) {
 	return frames
 }
 
-// describe returns the text form of an ARP or NDP frame about the address, or "" for other frames. The host's name replaces its MAC address.
+// describe returns the text form of an ARP or NDP frame about the address, or "" for other frames.
+// The host's name replaces its MAC address.
 func describe(frame []byte, address netip.Addr, host lab.Host) string {
 	own := mac(host)
 	sender := func(at int) string {
@@ -167,7 +168,8 @@ func TestBursts(t *testing.T) {
 	time.Sleep(1500 * time.Millisecond) // no burst may follow
 	frames := recorded.stop(ctx, t)
 
-	// Each periodic refresh adds a gratuitous ARP request and an unsolicited NA. Its shortest interval is 45 seconds: one minute minus 25 % jitter.
+	// Each periodic refresh adds a gratuitous ARP request and an unsolicited NA. Its shortest
+	// interval is 45 seconds: one minute minus 25 % jitter.
 	refreshes := 1 + int(time.Since(began)/(45*time.Second))
 	if sent := countBurst(frames, addresses, owner); sent[0] > burstLength+refreshes || sent[1] > burstLength || sent[2] > burstLength+refreshes {
 		t.Errorf("%v frames of each kind are sent, want %d, plus up to %d from the periodic refresh", sent, burstLength, refreshes)
@@ -198,7 +200,8 @@ func countBurst(frames [][]byte, addresses []netip.Addr, owner lab.Host) [3]int 
 	return [3]int{got4[request], got4[reply], got6[advertisement]}
 }
 
-// gratuitous returns the descriptions of the frames of a burst: two for the IPv4 address, one for the IPv6 address.
+// gratuitous returns the descriptions of the frames of a burst: two for the IPv4 address, one for
+// the IPv6 address.
 func gratuitous(addresses []netip.Addr, owner lab.Host) (request, reply, advertisement string) {
 	v4, v6 := addresses[0], addresses[1]
 	request = fmt.Sprintf("ARP request from %s to ff:ff:ff:ff:ff:ff: sender %s, target 00:00:00:00:00:00 %s", owner, v4, v4)
@@ -207,8 +210,8 @@ func gratuitous(addresses []netip.Addr, owner lab.Host) (request, reply, adverti
 	return request, reply, advertisement
 }
 
-// When the original owner returns, it answers requests again, but sends no burst. So clients keep using the node that took over until they
-// resolve the address again.
+// When the original owner returns, it answers requests again, but sends no burst. So clients keep
+// using the node that took over until they resolve the address again.
 func TestNoBurstAfterTheCableIsBack(t *testing.T) {
 	ctx := herald.Begin(t, cluster)
 	addresses := service(ctx, t, "again", dualStack)

@@ -47,8 +47,8 @@ func annotated(key, value string) func(*corev1.Service) {
 // manualEndpoints lets the test set the endpoints.
 func manualEndpoints(svc *corev1.Service) { svc.Spec.Selector = nil }
 
-// service creates a Service for the web pods, labeled test=<name>, and returns its addresses, IPv4 first. The
-// options change the Service before it is created. The Service is deleted after the test.
+// service creates a Service for the web pods, labeled test=<name>, and returns its addresses, IPv4
+// first. The options change the Service before it is created. The Service is deleted after the test.
 func service(ctx context.Context, t *testing.T, name string, options ...func(*corev1.Service)) []netip.Addr {
 	t.Helper()
 	svc := create(ctx, t, name, options...)
@@ -82,7 +82,8 @@ func removeService(t *testing.T, name string) {
 
 var advertisements = schema.GroupVersionResource{Group: "metallb.io", Version: "v1beta1", Resource: "l2advertisements"}
 
-// advertise creates an L2Advertisement for the named Service. The arguments in "lines" are added as YAML to the spec of the advertisement.
+// advertise creates an L2Advertisement for the named Service. The arguments in "lines" are added as
+// YAML to the spec of the advertisement.
 func advertise(ctx context.Context, t *testing.T, service string, lines ...string) {
 	t.Helper()
 	lines = append(lines, fmt.Sprintf("serviceSelectors: [{matchLabels: {test: %s}}]", service), "ipAddressPools: [lan]")
@@ -138,7 +139,8 @@ func awaitOwner(ctx context.Context, t *testing.T, addresses []netip.Addr, want 
 	must.Succeed(t, err)
 }
 
-// announce creates a Service, and waits until its owner answers. The result "next" is the node that ranks second.
+// announce creates a Service, and waits until its owner answers. The result "next" is the node that
+// ranks second.
 func announce(ctx context.Context, t *testing.T, name string, options ...func(*corev1.Service)) (addresses []netip.Addr, owner, next lab.Host) {
 	t.Helper()
 	addresses = service(ctx, t, name, options...)

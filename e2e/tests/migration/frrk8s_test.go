@@ -15,7 +15,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// frrK8s has the CRD and the DaemonSet of frr-k8s, which runs MetalLB's BGP sessions. The DaemonSet selects no node, because the test needs no pods.
+// frrK8s has the CRD and the DaemonSet of frr-k8s, which runs MetalLB's BGP sessions. The DaemonSet
+// selects no node, because the test needs no pods.
 const frrK8s = `
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -36,7 +37,8 @@ spec:
     spec: {nodeSelector: {none: none}, containers: [{name: frr, image: frr}]}
 `
 
-// If an upgrade from MetalLB's chart deleted frr-k8s or its configuration, all BGP sessions would end at once.
+// If an upgrade from MetalLB's chart deleted frr-k8s or its configuration, all BGP sessions would
+// end at once.
 func TestHelmKeepsFRRK8sUntilUsersRemoveIt(t *testing.T) {
 	for _, version := range []int{3, 4} {
 		step(t, fmt.Sprintf("Helm %d", version), func(t *testing.T) { upgradeWithFRRK8s(t.Context(), t, version) })
@@ -64,7 +66,8 @@ func upgradeWithFRRK8s(ctx context.Context, t *testing.T, helmVersion int) {
 	runAsUser(ctx, t, remove)
 }
 
-// frrK8sCommands returns two commands that the page "Retire frr-k8s" gives to Helm users: one keeps frr-k8s, the other deletes its CRDs.
+// frrK8sCommands returns two commands that the page "Retire frr-k8s" gives to Helm users: one keeps
+// frr-k8s, the other deletes its CRDs.
 func frrK8sCommands(t *testing.T) (keep, remove string) {
 	t.Helper()
 	page, err := os.ReadFile(root + "/website/content/docs/migrate/frr-k8s.md")

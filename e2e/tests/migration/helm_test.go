@@ -16,7 +16,8 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/standin"
 )
 
-// settings are Helm values for a cluster without the Prometheus operator. Frequent readiness probes keep the test short.
+// settings are Helm values for a cluster without the Prometheus operator. Frequent readiness probes
+// keep the test short.
 const settings = "prometheus.serviceMonitor.enabled=false,prometheus.prometheusRule.enabled=false,prometheus.serviceAccount=,prometheus.namespace=," +
 	"controller.readinessProbe.periodSeconds=1,speaker.readinessProbe.periodSeconds=1"
 
@@ -42,7 +43,8 @@ func newHelm(ctx context.Context, t *testing.T, version int) func(args ...string
 	}
 }
 
-// upgradeAndRollBack installs MetalLB, upgrades to Herald, and rolls back to MetalLB, while clients connect.
+// upgradeAndRollBack installs MetalLB, upgrades to Herald, and rolls back to MetalLB, while clients
+// connect.
 func upgradeAndRollBack(ctx context.Context, t *testing.T, helmVersion int) {
 	t.Helper()
 	helm := newHelm(ctx, t, helmVersion)
@@ -52,8 +54,9 @@ func upgradeAndRollBack(ctx context.Context, t *testing.T, helmVersion int) {
 		must.Succeed(t, cluster.AwaitRollout(ctx, herald.Namespace, "deployment/metallb-controller"))
 		must.Succeed(t, cluster.AwaitRollout(ctx, herald.Namespace, "daemonset/metallb-speaker"))
 	}
-	// The test installs a stand-in for MetalLB. Its webhook does not answer, so creating the configuration needs failurePolicy "Ignore".
-	// The first "helm upgrade" below then restores MetalLB's default, "Fail".
+	// The test installs a stand-in for MetalLB. Its webhook does not answer, so creating the
+	// configuration needs failurePolicy "Ignore". The first "helm upgrade" below then restores
+	// MetalLB's default, "Fail".
 	chart := t.TempDir()
 	must.Succeed(t, standin.WriteChart(ctx, cluster, root, chart))
 	run("install", "metallb", chart, "--set", settings+",crds.validationFailurePolicy=Ignore")
@@ -62,7 +65,8 @@ func upgradeAndRollBack(ctx context.Context, t *testing.T, helmVersion int) {
 	must.Succeed(t, standin.WriteCABundles(ctx, cluster))
 	before := installed(ctx, t)
 
-	// Without a flag, values that the user has not set get Herald's defaults. With --reuse-values, they keep MetalLB's defaults.
+	// Without a flag, values that the user has not set get Herald's defaults. With --reuse-values,
+	// they keep MetalLB's defaults.
 	for _, flags := range [][]string{nil, {"--reuse-values"}} {
 		t.Logf("helm upgrade with the flags %v, and helm rollback", flags)
 		transition(ctx, t, onLAN, func() { run(append([]string{"upgrade", "metallb", root + "/config/charts/herald"}, flags...)...) })
@@ -92,15 +96,16 @@ func awaitOnly(ctx context.Context, t *testing.T, objects []string) {
 	}))
 }
 
-// readAll reads the objects of all CRDs. If nobody has read a CRD's objects since the CRD last changed, the API server may fail to
-// delete the CRD, and does not retry.
+// readAll reads the objects of all CRDs. If nobody has read a CRD's objects since the CRD last
+// changed, the API server may fail to delete the CRD, and does not retry.
 func readAll(ctx context.Context, t *testing.T) {
 	t.Helper()
 	crds := strings.Fields(kubectl(ctx, t, "get", "crds", "--output", "jsonpath={.items[*].metadata.name}"))
 	kubectl(ctx, t, "get", "--all-namespaces", strings.Join(crds, ","))
 }
 
-// installed returns the names of all objects that an installation can consist of, except the Secrets of Helm.
+// installed returns the names of all objects that an installation can consist of, except the
+// Secrets of Helm.
 func installed(ctx context.Context, t *testing.T) []string {
 	t.Helper()
 	names := kubectl(ctx, t, "get", "--namespace", herald.Namespace, "--output", "name",

@@ -47,11 +47,12 @@ func enter(_ context.Context, l *lab.Lab) error {
 	return nil
 }
 
-// firstLANAddress is the last byte of the first Service address on the LAN. The Services have four consecutive addresses, and each
-// node owns at least one of them.
+// firstLANAddress is the last byte of the first Service address on the LAN. The Services have four
+// consecutive addresses, and each node owns at least one of them.
 const firstLANAddress = 207
 
-// setUp starts the router, and creates Services with the addresses that MetalLB's controller has assigned.
+// setUp starts the router, and creates Services with the addresses that MetalLB's controller has
+// assigned.
 func setUp(ctx context.Context, l *lab.Lab) error {
 	nodes := router.Neighbour{ASN: 64512, DualStack: true, Password: "open-sesame", BFD: &router.BFD{Interval: 100 * time.Millisecond, Multiplier: 30}}
 	if err := router.NewFRR(l, lab.Router).Start(ctx, router.Config{ASN: 64513, Neighbours: router.NodeNeighbours(l, nodes)}); err != nil {
@@ -69,13 +70,15 @@ func setUp(ctx context.Context, l *lab.Lab) error {
 	return nil
 }
 
-// installMetalLB applies MetalLB's manifest, and creates the configuration objects that a user would create.
+// installMetalLB applies MetalLB's manifest, and creates the configuration objects that a user
+// would create.
 func installMetalLB(ctx context.Context, l *lab.Lab) error {
 	crds, err := standin.CRDs(ctx, l, root)
 	if err != nil {
 		return err
 	}
-	// Apply the configuration before the installation: the stand-in's webhook does not answer, and its failurePolicy is "Fail".
+	// Apply the configuration before the installation: the stand-in's webhook does not answer, and
+	// its failurePolicy is "Fail".
 	namespace, _, _ := strings.Cut(standin.Manifest, "---\n")
 	for _, objects := range []string{crds, strings.Join([]string{namespace, manifests.Pool, configuration}, "---\n"), standin.Manifest} {
 		if err := l.Apply(ctx, objects); err != nil {

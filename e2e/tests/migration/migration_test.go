@@ -61,7 +61,8 @@ func TestMigrationAndReturn(t *testing.T) {
 		returnToMetalLB(ctx, t, "--filename", metalLB)
 	})
 	step(t, "server-side apply after apply, and return", func(t *testing.T) {
-		// The field manager of the earlier "kubectl apply" also owns defaulted fields, such as replicas. Changing them needs --force-conflicts.
+		// The field manager of the earlier "kubectl apply" also owns defaulted fields, such as
+		// replicas. Changing them needs --force-conflicts.
 		migrate(ctx, t, "--server-side", "--force-conflicts")
 		returnToMetalLB(ctx, t, "--server-side", "--force-conflicts", "--filename", metalLB)
 	})
@@ -89,8 +90,8 @@ func TestMigrationKeepsAddressesAndObjects(t *testing.T) {
 	checkOldVersion(ctx, t)
 }
 
-// TestWithTheCRDsOfMetalLB is the case of users who manage the CRDs themselves, and have not upgraded them. Probes begin when they apply
-// those of Herald.
+// TestWithTheCRDsOfMetalLB is the case of users who manage the CRDs themselves, and have not
+// upgraded them. Probes begin when they apply those of Herald.
 func TestWithTheCRDsOfMetalLB(t *testing.T) {
 	ctx := herald.Begin(t, cluster)
 	kubectl(ctx, t, "delete", "crd", "bgpsessionstates.metallb.io", "--ignore-not-found")
@@ -120,7 +121,8 @@ func writeMetalLBManifest(ctx context.Context, t *testing.T) string {
 	return file
 }
 
-// migrate applies Herald's manifest over MetalLB while clients connect. The flags are for "kubectl apply".
+// migrate applies Herald's manifest over MetalLB while clients connect. The flags are for
+// "kubectl apply".
 func migrate(ctx context.Context, t *testing.T, flags ...string) {
 	t.Helper()
 	must.Succeed(t, standin.WriteCABundles(ctx, cluster))
@@ -132,7 +134,8 @@ func migrate(ctx context.Context, t *testing.T, flags ...string) {
 	checkOldVersion(ctx, t)
 }
 
-// returnToMetalLB applies MetalLB's manifest while clients connect, and checks that nothing of Herald is left. The flags are for "kubectl apply".
+// returnToMetalLB applies MetalLB's manifest while clients connect, and checks that nothing of
+// Herald is left. The flags are for "kubectl apply".
 func returnToMetalLB(ctx context.Context, t *testing.T, flags ...string) {
 	t.Helper()
 	transition(ctx, t, onLAN, func() {
@@ -171,8 +174,9 @@ var (
 	everywhere = map[string]lab.Host{"lan-0": lab.Client, "lan-1": lab.Client, "routed": lab.Far, "legacy": lab.Far}
 )
 
-// transition makes a change while clients open connections to Services, and checks that no address, connection or object is lost.
-// Two nodes may answer for an address at the same time, but not for longer than a second.
+// transition makes a change while clients open connections to Services, and checks that no address,
+// connection or object is lost. Two nodes may answer for an address at the same time, but not for
+// longer than a second.
 func transition(ctx context.Context, t *testing.T, services map[string]lab.Host, change func()) {
 	t.Helper()
 	settle(ctx, t, services)
@@ -191,7 +195,8 @@ func transition(ctx context.Context, t *testing.T, services map[string]lab.Host,
 	must.Succeed(t, clients.AwaitSteady(ctx, time.Now()))
 	t.Logf("the change took %v", took.Round(time.Millisecond))
 	for service, replies := range repliesOf() {
-		// The test counts requests instead of time, so that a stall of the machine does not count as overlap.
+		// The test counts requests instead of time, so that a stall of the machine does not count
+		// as overlap.
 		requests := arping.OverlapRequests(replies)
 		t.Logf("%s: two nodes answered at most %d requests in a row, over %v", service, requests, arping.Overlap(replies).Round(time.Millisecond))
 		if requests > requestsPerSecond {
@@ -220,8 +225,8 @@ func checkKept(ctx context.Context, t *testing.T, services map[string]lab.Host, 
 
 const requestsPerSecond = 20
 
-// watchOwners sends ARP requests for the addresses of the Services on the LAN. The returned function stops the requests, and returns the
-// replies for each Service.
+// watchOwners sends ARP requests for the addresses of the Services on the LAN. The returned
+// function stops the requests, and returns the replies for each Service.
 func watchOwners(ctx context.Context, t *testing.T, services map[string]lab.Host, assigned map[string][]netip.Addr) (stop func() map[string][]arping.Reply) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(ctx)
@@ -271,8 +276,9 @@ func addresses(ctx context.Context, t *testing.T, services map[string]lab.Host) 
 	return out
 }
 
-// objects returns what a migration must not change: the UIDs and generations of the user's objects, the UIDs and data of the Secrets, and
-// the UIDs of the workloads. A migration updates the workloads, but must not recreate them.
+// objects returns what a migration must not change: the UIDs and generations of the user's objects,
+// the UIDs and data of the Secrets, and the UIDs of the workloads. A migration updates the
+// workloads, but must not recreate them.
 func objects(ctx context.Context, t *testing.T) string {
 	t.Helper()
 	kinds := "ipaddresspools,l2advertisements,bgppeers,bgpadvertisements,bfdprofiles,communities"
@@ -281,8 +287,8 @@ func objects(ctx context.Context, t *testing.T) string {
 		kubectl(ctx, t, "get", "deployments,daemonsets", "--namespace", herald.Namespace, "--no-headers", "--output", "custom-columns=:kind,:metadata.uid")
 }
 
-// settle waits until each address on the LAN has one owner. For each other address, it waits until the router has a route through
-// each node, with the configured community.
+// settle waits until each address on the LAN has one owner. For each other address, it waits until
+// the router has a route through each node, with the configured community.
 func settle(ctx context.Context, t *testing.T, services map[string]lab.Host) {
 	t.Helper()
 	var onLAN []netip.Addr
@@ -299,7 +305,8 @@ func settle(ctx context.Context, t *testing.T, services map[string]lab.Host) {
 	must.Succeed(t, err)
 }
 
-// checkProbesNeedTheCRD checks that the speakers ask for the CRD of ConfigurationStates, and follows their advice.
+// checkProbesNeedTheCRD checks that the speakers ask for the CRD of ConfigurationStates, and
+// follows their advice.
 func checkProbesNeedTheCRD(ctx context.Context, t *testing.T) {
 	t.Helper()
 	const used = "192.168.10.249"
@@ -393,7 +400,8 @@ func checkNothingIsLeft(ctx context.Context, t *testing.T) {
 	}
 }
 
-// awaitNoConditions waits until Herald's controller has removed its conditions from Services, which is its last step before it exits.
+// awaitNoConditions waits until Herald's controller has removed its conditions from Services, which
+// is its last step before it exits.
 func awaitNoConditions(ctx context.Context, t *testing.T) {
 	t.Helper()
 	must.Succeed(t, herald.Await(ctx, "no conditions on Services", func(ctx context.Context) error {

@@ -14,7 +14,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// As soon as Kubernetes knows the node's new address, the speaker restarts and finds the other speakers.
+// As soon as Kubernetes knows the node's new address, the speaker restarts and finds the other
+// speakers.
 func TestNodeGetsAnotherAddress(t *testing.T) {
 	const node, other = lab.Host("node3"), "192.168.10.190"
 	ctx := herald.Begin(t, cluster)
@@ -36,8 +37,9 @@ func TestNodeGetsAnotherAddress(t *testing.T) {
 	awaitOwners(ctx, t, addresses, herald.Only(node))
 }
 
-// replaceAddress returns a function that replaces an address of a node, as a DHCP client does. The function also closes the connections of the
-// old address: programs on the node would need a minute to notice that these connections are dead.
+// replaceAddress returns a function that replaces an address of a node, as a DHCP client does. The
+// function also closes the connections of the old address: programs on the node would need a minute
+// to notice that these connections are dead.
 func replaceAddress(old, other string) func(context.Context, lab.Host) error {
 	script := strings.NewReplacer("OLD", old, "NEW", other).Replace(`set -e
 sysctl -q -w net.ipv4.conf.eth0.promote_secondaries=1

@@ -31,7 +31,8 @@ metadata: {name: lan, namespace: metallb-system}
 	awaitAnswers(ctx, t, lab.Client, addresses)
 }
 
-// A node loses one address family in the second network. Clients there still reach the node over the other family.
+// A node loses one address family in the second network. Clients there still reach the node over
+// the other family.
 func TestANodeLosesOneAddressFamily(t *testing.T) {
 	for i, tc := range []struct{ family, remove, add string }{
 		{"IPv4", "ip address delete 192.168.40.11/24 dev eth1", "ip address add 192.168.40.11/24 dev eth1"},

@@ -14,8 +14,8 @@ import (
 // root is the root directory of the repository.
 const root = "../../.."
 
-// cluster has three light nodes with two networks, Herald, three web pods, and the pools below. All tests share it. Each test
-// repairs what it breaks.
+// cluster has three light nodes with two networks, Herald, three web pods, and the pools below. All
+// tests share it. Each test repairs what it breaks.
 var cluster *lab.Lab
 
 func TestMain(m *testing.M) {
@@ -37,7 +37,8 @@ func enter(_ context.Context, l *lab.Lab) error {
 	return nil
 }
 
-// useCluster replaces the cluster for one test. The new cluster has Herald, three web pods and the given pools.
+// useCluster replaces the cluster for one test. The new cluster has Herald, three web pods and the
+// given pools.
 func useCluster(t *testing.T, options lab.Options, pools string) {
 	t.Helper()
 	shared := cluster
@@ -52,11 +53,12 @@ func useCluster(t *testing.T, options lab.Options, pools string) {
 	cluster = l
 }
 
-// restricted is the node that may announce the pool "restricted" only on eth0. The other nodes may use all interfaces.
+// restricted is the node that may announce the pool "restricted" only on eth0. The other nodes may
+// use all interfaces.
 const restricted lab.Host = "node3"
 
-// pools has a pool in each network, a pool outside both networks, and the pool "restricted". The advertisement of the first three pools permits
-// all interfaces.
+// pools has a pool in each network, a pool outside both networks, and the pool "restricted". The
+// advertisement of the first three pools permits all interfaces.
 const pools = `
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool

@@ -44,15 +44,17 @@ func sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// The node's second interface is a port of a bridge. Without the cable, the bridge keeps its carrier, because a virtual machine uses another port.
-// The only sign of the fault is that the other nodes do not answer.
+// The node's second interface is a port of a bridge. Without the cable, the bridge keeps its
+// carrier, because a virtual machine uses another port. The only sign of the fault is that the
+// other nodes do not answer.
 func TestBridgeWithoutItsCable(t *testing.T) {
 	inject(t.Context(), t, "node1", replaceWithBridge, removeBridge)
 	checkTakeover(t, "bridge", "node1", onSecond(cluster.Unplug), onSecond(cluster.PlugIn))
 }
 
-// Gossip uses the first network. The unplugged node answers in the second network until the other nodes take over. Clients may see errors until
-// Kubernetes notices the fault, because some connections still go to the pod on the unplugged node.
+// Gossip uses the first network. The unplugged node answers in the second network until the other
+// nodes take over. Clients may see errors until Kubernetes notices the fault, because some
+// connections still go to the pod on the unplugged node.
 func TestCableOfTheFirstNetwork(t *testing.T) {
 	ctx := herald.Begin(t, cluster)
 	addresses := service(ctx, t, "first-cable", "node1", "192.168.40.200", "fd00:40::200")
@@ -70,7 +72,8 @@ func onSecond(change func(context.Context, lab.Network, lab.Host) error) func(co
 	return func(ctx context.Context, node lab.Host) error { return change(ctx, lab.LAN2, node) }
 }
 
-// replaceWithBridge makes the second network card a port of a bridge, as on hosts of virtual machines. The bridge has the addresses.
+// replaceWithBridge makes the second network card a port of a bridge, as on hosts of virtual
+// machines. The bridge has the addresses.
 func replaceWithBridge(ctx context.Context, node lab.Host) error {
 	a := lab.LAN2.AddressesOf(node)
 	_, err := cluster.Exec(ctx, node, "sh", "-ec", fmt.Sprintf(`ip link add br0 address $(cat /sys/class/net/eth1/address) type bridge forward_delay 0 mcast_snooping 0
@@ -94,8 +97,8 @@ ip address add %s/64 dev eth1 nodad`, a.V4, a.V6))
 	return err
 }
 
-// checkTakeover checks that other nodes take over while the owner has lost the second network, and that no connection fails when
-// the owner has its network again.
+// checkTakeover checks that other nodes take over while the owner has lost the second network, and
+// that no connection fails when the owner has its network again.
 func checkTakeover(t *testing.T, name string, owner lab.Host, fault, repair func(context.Context, lab.Host) error) {
 	ctx := herald.Begin(t, cluster)
 	addresses := service(ctx, t, name, owner, "192.168.40.200", "fd00:40::200")
@@ -130,7 +133,8 @@ func TestSwitchOfTheFirstNetworkFails(t *testing.T) {
 	t.Run("with carrier", func(t *testing.T) { checkSwitchFailure(t, onFirst(cluster.Isolate), onFirst(cluster.Unisolate)) })
 }
 
-// checkSwitchFailure checks that the owners in the second network stay the same while a fault affects all nodes.
+// checkSwitchFailure checks that the owners in the second network stay the same while a fault
+// affects all nodes.
 func checkSwitchFailure(t *testing.T, fault, repair func(context.Context, lab.Host) error) {
 	ctx := herald.Begin(t, cluster)
 	addresses := service(ctx, t, "switch", "node1", "192.168.40.200", "fd00:40::200")
@@ -150,7 +154,8 @@ func checkSwitchFailure(t *testing.T, fault, repair func(context.Context, lab.Ho
 	awaitOwners(ctx, t, others, herald.Only("node2"))
 }
 
-// The only node in the second network loses the first network. The node keeps its addresses, because no other node can take over.
+// The only node in the second network loses the first network. The node keeps its addresses,
+// because no other node can take over.
 func TestOnlyNodeInSecondNetworkLosesFirstNetwork(t *testing.T) {
 	ctx := herald.Begin(t, cluster)
 	addresses := service(ctx, t, "only", "node3", "192.168.40.200", "fd00:40::200")
@@ -162,14 +167,14 @@ func TestOnlyNodeInSecondNetworkLosesFirstNetwork(t *testing.T) {
 	}
 }
 
-// Gossip runs over the first network, so both nodes know that the other one works. To find out which of them is isolated, the nodes ping
-// other hosts in the second network.
+// Gossip runs over the first network, so both nodes know that the other one works. To find out
+// which of them is isolated, the nodes ping other hosts in the second network.
 func TestIsolatedPortInANetworkWithTwoNodes(t *testing.T) {
 	ctx := herald.Begin(t, cluster)
 	inject(ctx, t, "node3", cluster.DeleteInterface, cluster.AddInterface)
 	addresses := service(ctx, t, "pair", "node1", "192.168.40.200", "fd00:40::200")
-	// node1 can ping the client only if the client is in node1's neighbor table. At first, another node may answer the client, because node1
-	// lost this network in the previous test.
+	// node1 can ping the client only if the client is in node1's neighbor table. At first, another
+	// node may answer the client, because node1 lost this network in the previous test.
 	err := herald.Await(ctx, "the node to know the client", func(ctx context.Context) error {
 		_, err := cluster.Exec(ctx, lab.Client, "ip", "neighbor", "flush", "dev", "eth1")
 		must.Succeed(t, err)

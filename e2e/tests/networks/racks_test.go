@@ -9,8 +9,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// Each rack has a separate network and pool. A router connects the racks and also carries gossip. IPv6 is the primary family of this cluster, and
-// kube-proxy uses iptables instead of nftables.
+// Each rack has a separate network and pool. A router connects the racks and also carries gossip.
+// IPv6 is the primary family of this cluster, and kube-proxy uses iptables instead of nftables.
 func TestTwoRacks(t *testing.T) {
 	useCluster(t, lab.Options{Nodes: 2, FarNodes: 2, Families: lab.IPv6First, ProxyMode: "iptables"}, `
 apiVersion: metallb.io/v1beta1

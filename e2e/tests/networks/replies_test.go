@@ -43,7 +43,8 @@ spec:
   containers: [{name: web, image: "lab.herald/web:1", ports: [{name: http, containerPort: 8080}]}]
 `
 
-// TestClientsBehindARouterThatChecksSources reproduces the problem on the page "Several networks", and runs the remedy of that page.
+// TestClientsBehindARouterThatChecksSources reproduces the problem on the page "Several networks",
+// and runs the remedy of that page.
 func TestClientsBehindARouterThatChecksSources(t *testing.T) {
 	ctx := t.Context()
 	must.Succeed(t, cluster.AddPort(ctx, lab.LAN2, lab.Router))

@@ -33,8 +33,9 @@ func wonBy(node lab.Host, start string) netip.Addr {
 	return address
 }
 
-// service creates a Service for the web pods, and waits until the given node announces its addresses. For each element of starts, the Service gets the
-// address that wonBy returns. The Service is deleted after the test.
+// service creates a Service for the web pods, and waits until the given node announces its
+// addresses. For each element of starts, the Service gets the address that wonBy returns. The
+// Service is deleted after the test.
 func service(ctx context.Context, t *testing.T, name string, node lab.Host, starts ...string) []netip.Addr {
 	t.Helper()
 	addresses := create(ctx, t, name, node, starts...)
@@ -57,7 +58,8 @@ func create(ctx context.Context, t *testing.T, name string, node lab.Host, start
 	return addresses
 }
 
-// awaitOwners waits until exactly one host answers for each address, and wanted(host) is true. It returns the hosts.
+// awaitOwners waits until exactly one host answers for each address, and wanted(host) is true. It
+// returns the hosts.
 func awaitOwners(ctx context.Context, t *testing.T, addresses []netip.Addr, wanted func(lab.Host) bool) []lab.Host {
 	t.Helper()
 	owners, err := herald.AwaitOwners(ctx, cluster, addresses, wanted)
@@ -65,8 +67,9 @@ func awaitOwners(ctx context.Context, t *testing.T, addresses []netip.Addr, want
 	return owners
 }
 
-// awaitNewOwners waits until each address has moved away from the old owner, and checks that no second host answers in the next seconds.
-// A call of herald.Responders without any answer is not an error: on a busy machine, the answer can arrive too late.
+// awaitNewOwners waits until each address has moved away from the old owner, and checks that no
+// second host answers in the next seconds. A call of herald.Responders without any answer is not an
+// error: on a busy machine, the answer can arrive too late.
 //
 // An old owner that has just gained the address and then loses contact with the other speakers
 // answers for a moment with the MAC address of the node that owned the address before. So the new
@@ -104,7 +107,8 @@ func awaitAnswers(ctx context.Context, t *testing.T, from lab.Host, addresses []
 	clients.Stop()
 }
 
-// inject injects a fault. The returned function repairs it. If the test does not call that function, the cleanup repairs the fault.
+// inject injects a fault. The returned function repairs it. If the test does not call that
+// function, the cleanup repairs the fault.
 func inject(ctx context.Context, t *testing.T, node lab.Host, fault, repair func(context.Context, lab.Host) error) func() {
 	t.Helper()
 	once := sync.OnceValue(func() error { return repair(context.Background(), node) })

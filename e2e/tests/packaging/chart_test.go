@@ -22,7 +22,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// operatorCRD is a template for the CRDs of the Prometheus operator. It accepts all fields; the chart's tests check the fields.
+// operatorCRD is a template for the CRDs of the Prometheus operator. It accepts all fields; the
+// chart's tests check the fields.
 const operatorCRD = `
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -34,7 +35,8 @@ spec:
   versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]
 ---`
 
-// monitoring has the CRDs of the Prometheus operator and two service accounts for Prometheus: one for the chart, one for the manifest.
+// monitoring has the CRDs of the Prometheus operator and two service accounts for Prometheus: one
+// for the chart, one for the manifest.
 var monitoring = fmt.Sprintf(operatorCRD, "ServiceMonitor", "servicemonitors") +
 	fmt.Sprintf(operatorCRD, "PodMonitor", "podmonitors") +
 	fmt.Sprintf(operatorCRD, "PrometheusRule", "prometheusrules") + `
@@ -171,8 +173,8 @@ func wantHeld(ctx context.Context, t *testing.T, i *installation, held []netip.A
 	}
 }
 
-// admission tries to create a workload's pod in a namespace that enforces a Pod Security Standard. It returns the denial, or "".
-// https://kubernetes.io/docs/concepts/security/pod-security-standards/
+// admission tries to create a workload's pod in a namespace that enforces a Pod Security Standard.
+// It returns the denial, or "". https://kubernetes.io/docs/concepts/security/pod-security-standards/
 func admission(ctx context.Context, t *testing.T, i *installation, workload, standard string) string {
 	t.Helper()
 	must.Succeed(t, i.Apply(ctx, `{apiVersion: v1, kind: Namespace, metadata: {name: `+standard+`, labels: {pod-security.kubernetes.io/enforce: `+standard+`}}}`))

@@ -1,3 +1,3 @@
-// Package packaging tests the Helm chart (install, upgrade, uninstall, and installation over the manifest) and the monitoring with
-// Prometheus.
+// Package packaging tests the Helm chart (install, upgrade, uninstall, and installation over the
+// manifest) and the monitoring with Prometheus.
 package packaging

@@ -17,7 +17,8 @@ import (
 
 var diffDuration = flag.Duration("diff-duration", 4*time.Second, `how long to run "kubectl diff" against the chart, and then against the manifest`)
 
-// peerWithPassword makes the controller write the name of a Secret into the rules of a Role. The BGPPeer selects no node.
+// peerWithPassword makes the controller write the name of a Secret into the rules of a Role. The
+// BGPPeer selects no node.
 const peerWithPassword = `
 apiVersion: metallb.io/v1beta2
 kind: BGPPeer
@@ -25,8 +26,9 @@ metadata: {name: router, namespace: metallb-system}
 spec: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, passwordSecret: {name: %s}, nodeSelectors: [{matchLabels: {rack: none}}]}
 `
 
-// checkNoDrift compares the cluster with a file again and again, like a GitOps tool. Halfway through, it restarts the controller. The last
-// parameter is the label selector for the controller's pods.
+// checkNoDrift compares the cluster with a file again and again, like a GitOps tool. Halfway
+// through, it restarts the controller. The last parameter is the label selector for the
+// controller's pods.
 func checkNoDrift(ctx context.Context, t *testing.T, i *installation, file, controller string) {
 	t.Helper()
 	awaitControllerWrites(ctx, t, i, "before-restart")
@@ -38,7 +40,8 @@ func checkNoDrift(ctx context.Context, t *testing.T, i *installation, file, cont
 	wantNoDiff(ctx, t, i, file, *diffDuration/2)
 }
 
-// awaitControllerWrites waits until the controller has written into installed objects: the caBundles, and the name of a Secret in a Role.
+// awaitControllerWrites waits until the controller has written into installed objects: the
+// caBundles, and the name of a Secret in a Role.
 func awaitControllerWrites(ctx context.Context, t *testing.T, i *installation, secret string) {
 	t.Helper()
 	wantDenial(ctx, t, i)

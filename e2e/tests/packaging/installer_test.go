@@ -17,11 +17,12 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// newPool has the addresses of the Services that are created during the switch between chart and manifest. No node announces these addresses.
+// newPool has the addresses of the Services that are created during the switch between chart and
+// manifest. No node announces these addresses.
 const newPool = "{apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: new, namespace: metallb-system}, spec: {addresses: [10.200.0.0/16], autoAssign: false}}"
 
-// changeInstaller runs the commands in a section of the page "Helm and GitOps". Meanwhile, clients open connections to the given
-// addresses, and Services are created.
+// changeInstaller runs the commands in a section of the page "Helm and GitOps". Meanwhile, clients
+// open connections to the given addresses, and Services are created.
 func changeInstaller(ctx context.Context, t *testing.T, i *installation, section string, held []netip.Addr) {
 	t.Helper()
 	must.Succeed(t, i.Apply(ctx, newPool))
@@ -50,7 +51,8 @@ func changeInstaller(ctx context.Context, t *testing.T, i *installation, section
 
 var commandBlock = regexp.MustCompile("(?s)```sh[^\n]*\n(.*?)```")
 
-// commandsOf returns the commands in a section of the page "Helm and GitOps", changed to use the default images, which light nodes run.
+// commandsOf returns the commands in a section of the page "Helm and GitOps", changed to use the
+// default images, which light nodes run.
 func commandsOf(t *testing.T, section string) string {
 	t.Helper()
 	page := string(must.Get(os.ReadFile(root + "/website/content/docs/start/helm.md"))(t))

@@ -34,7 +34,8 @@ const (
 	smallPool = `{apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: lan, namespace: lb}, spec: {addresses: [192.168.10.200-192.168.10.203]}}
 ---
 {apiVersion: metallb.io/v1beta1, kind: L2Advertisement, metadata: {name: lan, namespace: lb}}`
-	// memberPod shows the first address of the pool as the address of the API server. It does not run, so no probe can find the address.
+	// memberPod shows the first address of the pool as the address of the API server. It does not
+	// run, so no probe can find the address.
 	memberPod = `
 apiVersion: v1
 kind: Pod

@@ -41,7 +41,8 @@ type target struct {
 	Labels    map[string]string `json:"labels"`
 }
 
-// monitor is a ServiceMonitor or a PodMonitor. The test fails if a monitor has a field that is not listed here.
+// monitor is a ServiceMonitor or a PodMonitor. The test fails if a monitor has a field that is not
+// listed here.
 // https://prometheus-operator.dev/docs/api-reference/api/#monitoring.coreos.com/v1.ServiceMonitor
 type monitor struct {
 	metav1.TypeMeta `json:",inline"`
@@ -70,8 +71,9 @@ type endpoint struct {
 	} `json:"tlsConfig"`
 }
 
-// operator stands in for the Prometheus operator. It also does the Kubernetes service discovery, because Debian's Prometheus lacks that feature.
-// It converts monitors to jobs, and finds their targets with the permissions of Prometheus' service account.
+// operator stands in for the Prometheus operator. It also does the Kubernetes service discovery,
+// because Debian's Prometheus lacks that feature. It converts monitors to jobs, and finds their
+// targets with the permissions of Prometheus' service account.
 type operator struct {
 	*installation
 	token  string // of the service account
@@ -124,7 +126,8 @@ func (o operator) job(ctx context.Context, t *testing.T, name string, e endpoint
 	return j
 }
 
-// endpoints finds the Services that a ServiceMonitor selects, and returns their endpoints for the named port.
+// endpoints finds the Services that a ServiceMonitor selects, and returns their endpoints for the
+// named port.
 func (o operator) endpoints(ctx context.Context, t *testing.T, m monitor, port string) (found []target) {
 	t.Helper()
 	for _, namespace := range m.Spec.NamespaceSelector.MatchNames {

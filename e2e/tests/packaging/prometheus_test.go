@@ -41,7 +41,8 @@ metadata: {name: missing, namespace: metallb-system}
 spec: {myASN: 64512, peerASN: 64513, peerAddress: 192.168.10.99, bfdProfile: fast}
 `
 
-// checkMonitoring starts Prometheus with the ServiceMonitors and rules of the chart, and runs the queries of the dashboard.
+// checkMonitoring starts Prometheus with the ServiceMonitors and rules of the chart, and runs the
+// queries of the dashboard.
 func checkMonitoring(ctx context.Context, t *testing.T, i *installation) {
 	must.Succeed(t, i.Apply(ctx, missingRouter))
 	p := startPrometheus(ctx, t, i, "prometheus", "herald")
@@ -58,7 +59,8 @@ func checkMonitoring(ctx context.Context, t *testing.T, i *installation) {
 	})
 }
 
-// checkScraping starts Prometheus with the current monitors and rules, and checks that it scrapes all pods.
+// checkScraping starts Prometheus with the current monitors and rules, and checks that it scrapes
+// all pods.
 func checkScraping(ctx context.Context, t *testing.T, i *installation, account, rules string) {
 	t.Helper()
 	p := startPrometheus(ctx, t, i, account, rules)
@@ -70,8 +72,8 @@ func checkScraping(ctx context.Context, t *testing.T, i *installation, account, 
 // prometheus is a Prometheus server on the control-plane host.
 type prometheus struct{ client *http.Client }
 
-// startPrometheus starts Prometheus with all existing monitors and one PrometheusRule. Prometheus uses a service account in the namespace
-// "monitoring", and stops when the test ends.
+// startPrometheus starts Prometheus with all existing monitors and one PrometheusRule. Prometheus
+// uses a service account in the namespace "monitoring", and stops when the test ends.
 func startPrometheus(ctx context.Context, t *testing.T, i *installation, account, ruleName string) prometheus {
 	t.Helper()
 	if _, err := exec.LookPath("prometheus"); err != nil {
@@ -107,7 +109,8 @@ func serviceAccountToken(ctx context.Context, t *testing.T, i *installation, acc
 	return answer.Status.Token
 }
 
-// query calls the HTTP API and decodes the data of the response: https://prometheus.io/docs/prometheus/latest/querying/api/
+// query calls the HTTP API and decodes the data of the response:
+// https://prometheus.io/docs/prometheus/latest/querying/api/
 func (p prometheus) query(ctx context.Context, path string, data any) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+"/api/v1/"+path, http.NoBody)
 	if err != nil {
@@ -208,7 +211,8 @@ func awaitValues(ctx context.Context, t *testing.T, p prometheus, title, expr st
 	}))
 }
 
-// awaitRules waits until Prometheus has evaluated all rules, and only the given alert is pending or firing.
+// awaitRules waits until Prometheus has evaluated all rules, and only the given alert is pending or
+// firing.
 func awaitRules(ctx context.Context, t *testing.T, p prometheus, alert string) {
 	t.Helper()
 	must.Succeed(t, herald.Await(ctx, "evaluation of the rules", func(ctx context.Context) error {

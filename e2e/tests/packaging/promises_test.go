@@ -20,8 +20,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// promises watches all Services and speakers while the installation changes. No Service may lose an address or get another Service's address,
-// and at most one node may be without a ready speaker.
+// promises watches all Services and speakers while the installation changes. No Service may lose an
+// address or get another Service's address, and at most one node may be without a ready speaker.
 type promises struct {
 	nodes int
 
@@ -33,7 +33,8 @@ type promises struct {
 	broken   []string
 }
 
-// watchPromises starts to watch Services and speakers. The returned function ends the watch, and reports each violation as a test error.
+// watchPromises starts to watch Services and speakers. The returned function ends the watch, and
+// reports each violation as a test error.
 func watchPromises(ctx context.Context, t *testing.T, l *lab.Lab) (stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(ctx)
@@ -71,7 +72,8 @@ func watchPromises(ctx context.Context, t *testing.T, l *lab.Lab) (stop func()) 
 	}
 }
 
-// begin starts to count the nodes with a ready speaker. It returns an error if a node has no ready speaker yet.
+// begin starts to count the nodes with a ready speaker. It returns an error if a node has no ready
+// speaker yet.
 func (p *promises) begin() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()

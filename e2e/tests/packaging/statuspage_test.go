@@ -16,7 +16,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// viewer permits the service account "prometheus-k8s" to open the status page. The account "prometheus" may only scrape metrics.
+// viewer permits the service account "prometheus-k8s" to open the status page. The account
+// "prometheus" may only scrape metrics.
 const viewer = `
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

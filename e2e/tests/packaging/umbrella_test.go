@@ -16,7 +16,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// umbrellaServices has one Service for each entry of the value "services". It requests the pool of its own name.
+// umbrellaServices has one Service for each entry of the value "services". It requests the pool of
+// its own name.
 const umbrellaServices = `{{ range .Values.services }}
 ---
 apiVersion: v1

@@ -67,7 +67,8 @@ func forEach(t *testing.T, all []netip.Addr, check func(netip.Addr) error) {
 	must.Succeed(t, running.Wait())
 }
 
-// awaitAnswers waits for a run in which the first three requests are answered. A duplicate in any run is a failure.
+// awaitAnswers waits for a run in which the first three requests are answered. A duplicate in any
+// run is a failure.
 func awaitAnswers(ctx context.Context, t *testing.T, from lab.Host, all []netip.Addr) {
 	t.Helper()
 	forEach(t, all, func(a netip.Addr) error {
@@ -135,7 +136,8 @@ func TestNothingChangesWithoutTheField(t *testing.T) {
 	awaitSockets()
 }
 
-// both creates a Service for layer 2 and one for BGP, with both families, and waits until they answer the client and the host behind the router.
+// both creates a Service for layer 2 and one for BGP, with both families, and waits until they
+// answer the client and the host behind the router.
 func both(ctx context.Context, t *testing.T, number int) []netip.Addr {
 	t.Helper()
 	lan := addresses(fmt.Sprint("192.168.10.", 200+number), fmt.Sprint("fd00:10::", 200+number))

@@ -16,7 +16,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// oldServices lists the addresses that another load balancer has given the Services, and those that they must have afterwards.
+// oldServices lists the addresses that another load balancer has given the Services, and those that
+// they must have afterwards.
 var oldServices = []struct{ name, before, after, url string }{
 	{"plain", "192.168.10.221", "192.168.10.221", "192.168.10.221:80"},
 	{"secure", "192.168.10.221", "192.168.10.221", "192.168.10.221:443"},
@@ -58,7 +59,8 @@ func TestTheOutputOfAdoptCanBeAppliedAsItIs(t *testing.T) {
 	wantTexts(t, "kubectl herald adopt", "There is nothing to apply.")
 }
 
-// beginMigration leaves Herald without a pool, and with the Services of another load balancer. It returns a command that enters an empty directory.
+// beginMigration leaves Herald without a pool, and with the Services of another load balancer. It
+// returns a command that enters an empty directory.
 func beginMigration(t *testing.T) (inDirectory string) {
 	t.Helper()
 	const ours, theirs = " -f ../../internal/manifests/pool.yaml -f ../../internal/manifests/service.yaml", " -f testdata/other-load-balancer.yaml"
@@ -87,7 +89,8 @@ func setStatus(t *testing.T, service, addresses string) {
 	run(t, lab.Client, fmt.Sprintf("kubectl patch service %s --subresource=status --field-manager=other --patch '%s'", service, patch))
 }
 
-// awaitAdoption waits until Herald has assigned the addresses, and a client gets an answer from each Service.
+// awaitAdoption waits until Herald has assigned the addresses, and a client gets an answer from
+// each Service.
 func awaitAdoption(t *testing.T) {
 	t.Helper()
 	for _, s := range oldServices {

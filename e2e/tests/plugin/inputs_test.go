@@ -12,7 +12,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// "kubectl herald plan" refuses exactly the files that "kubectl apply" refuses. A dry run shows what kubectl does.
+// "kubectl herald plan" refuses exactly the files that "kubectl apply" refuses. A dry run shows
+// what kubectl does.
 func TestPlanRefusesWhatKubectlRefuses(t *testing.T) {
 	const (
 		office  = "apiVersion: metallb.io/v1beta1\nmetadata: {namespace: metallb-system, name: office}\n"
@@ -65,7 +66,8 @@ func TestPlanRefusesWhatKubectlRefuses(t *testing.T) {
 	}
 }
 
-// A dry run stores nothing, so the API server does not know the earlier objects of a file. kubectl stores them one after the other.
+// A dry run stores nothing, so the API server does not know the earlier objects of a file. kubectl
+// stores them one after the other.
 func TestPlanKnowsTheEarlierObjectsOfAFile(t *testing.T) {
 	const (
 		namespace = "{apiVersion: v1, kind: Namespace, metadata: {name: fresh}}\n---\napiVersion: v1\nkind: Service\nmetadata: {namespace: fresh, name: shop}\n"
@@ -82,7 +84,8 @@ func TestPlanKnowsTheEarlierObjectsOfAFile(t *testing.T) {
 	}
 }
 
-// withoutVersions removes the resourceVersions from exported objects. Otherwise, each write of a status would outdate the export.
+// withoutVersions removes the resourceVersions from exported objects. Otherwise, each write of a
+// status would outdate the export.
 func withoutVersions(text string) string {
 	return strings.ReplaceAll(text, "resourceVersion:", "# resourceVersion:")
 }

@@ -19,7 +19,8 @@ import (
 // root is the root directory of the repository.
 const root = "../../.."
 
-// All tests share a lab with three light nodes, Herald, a web server on each node, the Service default/web, and two routers.
+// All tests share a lab with three light nodes, Herald, a web server on each node, the Service
+// default/web, and two routers.
 var (
 	cluster *lab.Lab
 	frr     *router.FRR
@@ -30,7 +31,8 @@ func TestMain(m *testing.M) {
 	herald.Fixture{Lab: lab.Options{Name: "plugin", Light: true, Programs: herald.Programs(root)}, SetUp: setUp, BeforeTests: enter}.Run(m)
 }
 
-// setUp sets the pool grace period and the address reuse delay to zero. Otherwise, each state under test would depend on earlier states.
+// setUp sets the pool grace period and the address reuse delay to zero. Otherwise, each state under
+// test would depend on earlier states.
 func setUp(ctx context.Context, l *lab.Lab) error {
 	manifest, err := os.ReadFile(herald.Manifest(root))
 	if err != nil {
@@ -60,7 +62,8 @@ func enter(ctx context.Context, l *lab.Lab) error {
 	)
 }
 
-// startRouters starts a router that all nodes can use, and a second router that has wrong neighbor settings for two of the nodes.
+// startRouters starts a router that all nodes can use, and a second router that has wrong neighbor
+// settings for two of the nodes.
 func startRouters(ctx context.Context) error {
 	healthy := router.NodeNeighbours(cluster, router.Neighbour{ASN: 64512})
 	for _, node := range cluster.NodeNames() {

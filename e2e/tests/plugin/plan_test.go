@@ -32,11 +32,13 @@ var (
 	seed    = flag.Uint64("seed", 1, "seed of the first world")
 )
 
-// changesPerWorld is the number of changes after which TestPlanMatchesTheCluster starts over with new objects, generated from the next seed.
+// changesPerWorld is the number of changes after which TestPlanMatchesTheCluster starts over with
+// new objects, generated from the next seed.
 const changesPerWorld = 25
 
-// "kubectl herald plan" predicts the effect of each change to the configuration, nodes or Services: which addresses the Services have
-// afterwards, which nodes answer for them, and which routes the router gets.
+// "kubectl herald plan" predicts the effect of each change to the configuration, nodes or Services:
+// which addresses the Services have afterwards, which nodes answer for them, and which routes the
+// router gets.
 func TestPlanMatchesTheCluster(t *testing.T) {
 	const usual = " -f ../../internal/manifests/service.yaml -f ../../internal/manifests/pool.yaml"
 	run(t, lab.Client, "kubectl delete"+usual)
@@ -77,7 +79,8 @@ func newWorld(t *testing.T, seed uint64) world {
 	return w
 }
 
-// setReuseDelay sets the controller's --address-reuse-delay. The controller restarts if the value changes.
+// setReuseDelay sets the controller's --address-reuse-delay. The controller restarts if the value
+// changes.
 func setReuseDelay(t *testing.T, delay string) {
 	t.Helper()
 	const controller = "kubectl --namespace metallb-system %s deployment controller"
@@ -128,7 +131,8 @@ type state struct {
 	routes    map[string]bool     // each with its node, peer and attributes
 }
 
-// holding is an address of a Service. findOwners leaves the Service empty, because ARP and NDP replies do not name a Service.
+// holding is an address of a Service. findOwners leaves the Service empty, because ARP and NDP
+// replies do not name a Service.
 type holding struct{ service, address string }
 
 func (s state) lines() (out []string) {
@@ -258,7 +262,8 @@ func findOwners(ctx context.Context, addresses []string) (map[holding]string, er
 	return owners, err
 }
 
-// world creates random objects. There are few of each kind, so that changes often replace an object. There are few addresses, so that Services compete.
+// world creates random objects. There are few of each kind, so that changes often replace an
+// object. There are few addresses, so that Services compete.
 type world struct {
 	*testing.T
 	*rand.Rand
@@ -272,7 +277,8 @@ func (w world) write(object string) {
 	must.Succeed(w.T, os.WriteFile(w.file, []byte(object), 0o600))
 }
 
-// Services with an index below onAllNodes have endpoints on all nodes, as the plan assumes for new Services. The remaining Services have one IPv4 endpoint each.
+// Services with an index below onAllNodes have endpoints on all nodes, as the plan assumes for new
+// Services. The remaining Services have one IPv4 endpoint each.
 const services, onAllNodes = 8, 6
 
 // initial returns all objects except the pools.
@@ -368,7 +374,8 @@ func (w world) node(n int) string {
 		w.some(`node.kubernetes.io/exclude-from-external-load-balancers: ""`))
 }
 
-// service returns a Service with random address requests, and sometimes with type ClusterIP. Its IP families never change.
+// service returns a Service with random address requests, and sometimes with type ClusterIP. Its IP
+// families never change.
 func (w world) service(n int) string {
 	families := []string{"ipFamilies: [IPv4]", "ipFamilies: [IPv6]", "ipFamilyPolicy: PreferDualStack", "ipFamilyPolicy: RequireDualStack"}
 	family := w.families[n]

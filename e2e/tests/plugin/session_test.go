@@ -26,9 +26,10 @@ import (
 
 var update = flag.Bool("update", false, "write the output of the commands to testdata/*.txt")
 
-// Each text file in testdata is a shell session. Commands run on the client in the LAN, unless the prompt names another host. If a YAML file has
-// the same name, its objects exist during the session. The output of "kubectl herald" must eventually match the text
-// file. The other commands set up or clean up the state under test.
+// Each text file in testdata is a shell session. Commands run on the client in the LAN, unless the
+// prompt names another host. If a YAML file has the same name, its objects exist during the
+// session. The output of "kubectl herald" must eventually match the text file. The other commands
+// set up or clean up the state under test.
 //
 // To add a command, write its line without any output, and run this test with -update.
 func TestSessions(t *testing.T) {
@@ -123,8 +124,8 @@ func awaitOutput(t *testing.T, host lab.Host, command, want string) {
 
 func lines(text string) []string { return strings.Split(text, "\n") }
 
-// settledOutput returns the output of a command. If the state has just changed, it repeats the command until the output stays the same for
-// some seconds.
+// settledOutput returns the output of a command. If the state has just changed, it repeats the
+// command until the output stays the same for some seconds.
 func settledOutput(t *testing.T, host lab.Host, command string, changed bool) string {
 	t.Helper()
 	text := answer(t.Context(), t, host, command)
@@ -154,7 +155,8 @@ var varying = []struct {
 // duration matches a cell of a table that contains only a duration.
 var duration = regexp.MustCompile(`(?m)(^|  )\d[\dhms.]*[hms]  `)
 
-// answer returns the output and the exit status of "kubectl herald", with placeholders for the parts that differ between runs.
+// answer returns the output and the exit status of "kubectl herald", with placeholders for the
+// parts that differ between runs.
 func answer(ctx context.Context, t *testing.T, host lab.Host, command string) string {
 	t.Helper()
 	text, status := output(ctx, t, host, command)

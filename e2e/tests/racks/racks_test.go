@@ -23,8 +23,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab/router"
 )
 
-// rack is a router with a cable to each of its nodes, and a client behind it. In rack R, node N has the address 10.R.N.2 and the gateway 10.R.N.1.
-// The LAN of the lab is only the management network.
+// rack is a router with a cable to each of its nodes, and a client behind it. In rack R, node N has
+// the address 10.R.N.2 and the gateway 10.R.N.1. The LAN of the lab is only the management network.
 type rack struct {
 	*router.FRR
 	number int
@@ -147,7 +147,8 @@ func spoilLabel(ctx context.Context, t *testing.T, racks [2]rack) {
 	racks[0].wantNoEnd(ctx, t, 1)
 }
 
-// Two nodes lose the routes to their gateways, and keep their sessions. One of these then ends for another reason.
+// Two nodes lose the routes to their gateways, and keep their sessions. One of these then ends for
+// another reason.
 func removeRoute(ctx context.Context, t *testing.T, racks [2]rack) {
 	runIP(ctx, t, "node1", "route del default")
 	runIP(ctx, t, "node2", "route replace default via 192.168.10.1")
@@ -270,7 +271,8 @@ func (r rack) awaitRoutesFrom(ctx context.Context, t *testing.T, want ...string)
 	}))
 }
 
-// awaitNodes waits until 30 connections in a row from the client behind the router succeed, and reach exactly these nodes.
+// awaitNodes waits until 30 connections in a row from the client behind the router succeed, and
+// reach exactly these nodes.
 func (r rack) awaitNodes(ctx context.Context, t *testing.T, want ...string) {
 	t.Helper()
 	must.Succeed(t, herald.Await(ctx, fmt.Sprint("answers from ", want), func(ctx context.Context) error {
@@ -314,7 +316,8 @@ func kubectl(ctx context.Context, t *testing.T, arguments string) {
 	}
 }
 
-// wordsOf runs a command, and returns its output with single spaces between the words. The output describes a failure, too.
+// wordsOf runs a command, and returns its output with single spaces between the words. The output
+// describes a failure, too.
 func wordsOf(command *exec.Cmd) string {
 	output, _ := command.CombinedOutput()
 	return strings.Join(strings.Fields(string(output)), " ")

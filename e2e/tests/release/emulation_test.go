@@ -19,8 +19,9 @@ var emulators = map[string]string{
 	"amd64": "qemu-x86_64", "arm": "qemu-arm", "arm64": "qemu-aarch64", "ppc64le": "qemu-ppc64le", "riscv64": "qemu-riscv64", "s390x": "qemu-s390x",
 }
 
-// The programs start on other CPU architectures. The test uses the programs that "make release" has built. If there are none, it builds for
-// only two architectures, because building for all takes minutes.
+// The programs start on other CPU architectures. The test uses the programs that "make release" has
+// built. If there are none, it builds for only two architectures, because building for all takes
+// minutes.
 func TestProgramsStartOnOtherArchitectures(t *testing.T) {
 	programs := filepath.Join(root, "build", "release", "linux")
 	if _, err := os.Stat(programs); errors.Is(err, fs.ErrNotExist) {

@@ -38,8 +38,9 @@ const (
 
 var allPlatforms = flag.Bool("all-platforms", false, "build the releases for all platforms, which takes minutes for each")
 
-// platforms returns the platforms that the images must have. Two platforms are enough to test an image index. The second one is riscv64, because
-// [TestProgramsStartOnOtherArchitectures] compiles for riscv64 anyway.
+// platforms returns the platforms that the images must have. Two platforms are enough to test an
+// image index. The second one is riscv64, because [TestProgramsStartOnOtherArchitectures] compiles
+// for riscv64 anyway.
 func platforms() []string {
 	if *allPlatforms {
 		return []string{"linux/amd64", "linux/arm64", "linux/arm/v7", "linux/ppc64le", "linux/riscv64", "linux/s390x"}
@@ -47,8 +48,8 @@ func platforms() []string {
 	return []string{"linux/" + runtime.GOARCH, "linux/riscv64"}
 }
 
-// The files of a release must not depend on the directory or the time of the build. The builds share Go's cache of compiled packages, but each
-// build links its own programs.
+// The files of a release must not depend on the directory or the time of the build. The builds
+// share Go's cache of compiled packages, but each build links its own programs.
 func TestTheSameCommitGivesTheSameRelease(t *testing.T) {
 	var builds [2]string
 	for n := range builds {
@@ -86,7 +87,8 @@ func TestTheSameCommitGivesTheSameRelease(t *testing.T) {
 	}
 }
 
-// The image contains the commit hash. The length of an abbreviated hash depends on the clone, so two clones could build different images.
+// The image contains the commit hash. The length of an abbreviated hash depends on the clone, so
+// two clones could build different images.
 func TestImagesHaveTheFullCommitHash(t *testing.T) {
 	git := exec.CommandContext(t.Context(), "git", "rev-parse", "HEAD")
 	git.Dir = root

@@ -31,7 +31,8 @@ const (
 	marked   = `{"ready":false,"serving":false}`
 )
 
-// hasEndpoint returns an error unless the endpoint of the Service exposed-web on a node has the given conditions.
+// hasEndpoint returns an error unless the endpoint of the Service exposed-web on a node has the
+// given conditions.
 func hasEndpoint(ctx context.Context, node lab.Host, want string) error {
 	list, err := world.Client().DiscoveryV1().EndpointSlices("default").List(ctx, metav1.ListOptions{LabelSelector: discoveryv1.LabelServiceName + "=exposed-web"})
 	if err != nil || len(list.Items) != 1 {
@@ -54,7 +55,8 @@ func awaitEndpoint(ctx context.Context, t *testing.T, node lab.Host, want string
 	must.Succeed(t, herald.Await(ctx, "an endpoint with "+want, func(ctx context.Context) error { return hasEndpoint(ctx, node, want) }))
 }
 
-// withoutControllerManager exposes the web pods, and kills the controller manager. It returns the function that starts it again.
+// withoutControllerManager exposes the web pods, and kills the controller manager. It returns the
+// function that starts it again.
 func withoutControllerManager(ctx context.Context, t *testing.T, address string) (start func()) {
 	t.Helper()
 	expose(ctx, t, "web", address)
@@ -114,7 +116,8 @@ func TestOnlyPodsAreMarkedWithoutTheRightToSlices(t *testing.T) {
 		name, address string
 		node          lab.Host
 		command       []string
-		// answer is what the API server then says to a change of an address. "logged" is what the controller says.
+		// answer is what the API server then says to a change of an address. "logged" is what the
+		// controller says.
 		answer, logged string
 	}{
 		{

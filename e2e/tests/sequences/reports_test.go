@@ -88,7 +88,8 @@ func awaitStates(ctx context.Context, path, want string) error {
 	})
 }
 
-// avoidUsedAddress creates a Service in a pool of two addresses. Another machine has the first, and only a probe can show that.
+// avoidUsedAddress creates a Service in a pool of two addresses. Another machine has the first, and
+// only a probe can show that.
 func avoidUsedAddress(ctx context.Context, t *testing.T, lastByte int) {
 	t.Helper()
 	must.Succeed(t, awaitStates(ctx, `{.items[*].status.conditions[?(@.type=="probed")].status}`, "True True True"))

@@ -63,8 +63,8 @@ func setTolerance(ctx context.Context, change string) error {
 	return world.Kubectl(ctx, "annotate", "nodes", "--all", "--overwrite", "metallb.io/pause-tolerance"+change).Run()
 }
 
-// loseNode cuts off node2. So the released speaker is once a witness beside a new one, and once the victim. The nodes have two networks, and the
-// check of the pod network adds a ping every 2 s.
+// loseNode cuts off node2. So the released speaker is once a witness beside a new one, and once the
+// victim. The nodes have two networks, and the check of the pod network adds a ping every 2 s.
 func TestPingsFollowTheNeedBesideAReleasedSpeaker(t *testing.T) {
 	const observed = "node3"
 	released := must.Get(herald.BuildCommit(t.Context(), root, herald.Released, "binaries"))(t)

@@ -29,22 +29,26 @@ func TestMain(m *testing.M) {
 	}.Run(m)
 }
 
-// failover allows a busy machine much more time than Herald needs. Without a burst, the router would stay dark for longer.
+// failover allows a busy machine much more time than Herald needs. Without a burst, the router
+// would stay dark for longer.
 var failover = sequences.Result{Outage: 4 * time.Second, Failed: 800, Reset: 800, Marked: 2}
 
-// noPodFails is for faults that leave the pods reachable. deadPods is far below the 50 s that Kubernetes needs.
+// noPodFails is for faults that leave the pods reachable. deadPods is far below the 50 s that
+// Kubernetes needs.
 var (
 	noPodFails = sequences.Result{Outage: 4 * time.Second, Failed: 800, Reset: 800}
 	deadPods   = sequences.Result{LastFailure: 7 * time.Second, LastFailureBGP: 7 * time.Second, Marked: 101}
 )
 
-// limits holds the worst permitted result of each sequence. A sequence without an entry must disturb nobody.
+// limits holds the worst permitted result of each sequence. A sequence without an entry must
+// disturb nobody.
 var limits = map[string]sequences.Result{
 	"cable": failover, "power": failover, "thousand": failover, "drained": failover, "mac": failover,
 	"plain": noPodFails, "plain-arp": noPodFails, "moves": {Marked: 1},
 	"dead-owner": deadPods, "dead-other": deadPods, "dead-leader": deadPods, "dead-hundred": deadPods,
 	"tolerant-power": failover, "pair": failover,
-	// The connections to the old pod end in any case. A handshake that is under way at a takeover is reset.
+	// The connections to the old pod end in any case. A handshake that is under way at a takeover
+	// is reset.
 	"pod": {Broken: 100, Reset: 4}, "update": {Broken: 100, Reset: 12},
 	// A pod that exits at once can be gone before any speaker knows that it terminates.
 	"pod-exits": {Broken: 100, Reset: 4, Failed: 100},
@@ -52,8 +56,8 @@ var limits = map[string]sequences.Result{
 	"upgrade": {Moved: 12},
 }
 
-// forgetFlaps replaces the speakers. For ten minutes after a node has come back without a reboot, as in other tests, they would report its death
-// 2 to 32 s later.
+// forgetFlaps replaces the speakers. For ten minutes after a node has come back without a reboot,
+// as in other tests, they would report its death 2 to 32 s later.
 func forgetFlaps(ctx context.Context, t *testing.T) {
 	t.Helper()
 	must.Succeed(t, world.Kubectl(ctx, "delete", "pods", "--namespace", herald.Namespace, "--selector", "component=speaker").Run())

@@ -14,7 +14,8 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/sources"
 )
 
-// memberPod has the label, the annotation and the arguments that "kubectl herald api-server-manifest" prints. Its program does not run.
+// memberPod has the label, the annotation and the arguments that "kubectl herald
+// api-server-manifest" prints. Its program does not run.
 const memberPod = `
 apiVersion: v1
 kind: Pod
@@ -32,7 +33,8 @@ spec:
       args: [api-server-address, --address=192.168.10.10, --api-server-port=6443, "--extra-ports=8443,8444"]
 `
 
-// kube-proxy refuses the connections to a Service without a ready pod, and so would refuse those that a member delivers to its node.
+// kube-proxy refuses the connections to a Service without a ready pod, and so would refuse those
+// that a member delivers to its node.
 func TestNoServiceHasThePortOfAMember(t *testing.T) {
 	ctx := begin(t, sources.NodesPage)
 	create(ctx, t, "earlier", 8443)

@@ -14,7 +14,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// ServiceLB of k3s leaves its finalizer on each Service, so a deleted Service keeps its ports. Both remedies remove only that finalizer.
+// ServiceLB of k3s leaves its finalizer on each Service, so a deleted Service keeps its ports. Both
+// remedies remove only that finalizer.
 func TestTheFinalizerOfServiceLBIsNamedAndRemoved(t *testing.T) {
 	const cleanup, other = "service.kubernetes.io/load-balancer-cleanup", "example.org/other"
 	with := func(finalizers ...string) func(*corev1.Service) {

@@ -20,7 +20,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// The client keeps using the address of one node, as it does with a cached DNS answer or a forwarded port.
+// The client keeps using the address of one node, as it does with a cached DNS answer or a
+// forwarded port.
 func TestANodeWithGapsKeepsItsClients(t *testing.T) {
 	const node lab.Host = "node3"
 	ctx := begin(t, sources.NodesPage)

@@ -45,7 +45,8 @@ func TestMain(m *testing.M) {
 	}.Run(m)
 }
 
-// begin applies the manifests of a page. After the test, it deletes all pools, advertisements and Services.
+// begin applies the manifests of a page. After the test, it deletes all pools, advertisements and
+// Services.
 func begin(t *testing.T, page string) context.Context {
 	t.Helper()
 	t.Cleanup(func() {
@@ -119,7 +120,8 @@ func plugin(line, input string) func(context.Context) string {
 	}
 }
 
-// awaitAddresses waits until a Service has exactly these addresses in this order, and each of them answers on a port.
+// awaitAddresses waits until a Service has exactly these addresses in this order, and each of them
+// answers on a port.
 func awaitAddresses(ctx context.Context, t *testing.T, service string, port uint16, want ...netip.Addr) {
 	t.Helper()
 	awaitStatus(ctx, t, service, want...)
@@ -141,7 +143,8 @@ func restartControllers(ctx context.Context, t *testing.T) {
 	}
 }
 
-// watchChanges returns a function that lists the addresses that a Service has had since the call, once for each change.
+// watchChanges returns a function that lists the addresses that a Service has had since the call,
+// once for each change.
 func watchChanges(ctx context.Context, t *testing.T, service string) (stop func() []string) {
 	t.Helper()
 	w := must.Get(cluster.Client().CoreV1().Services("default").Watch(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + service}))(t)

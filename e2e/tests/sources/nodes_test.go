@@ -162,7 +162,8 @@ nft add rule ip cloud in ip daddr `+public+" dnat to 192.168.10.12")
 	}
 }
 
-// addLink stands in for a program that the lab does not run. It returns the function that removes the link.
+// addLink stands in for a program that the lab does not run. It returns the function that removes
+// the link.
 func addLink(ctx context.Context, t *testing.T, node lab.Host, name string) (remove func()) {
 	t.Helper()
 	shell(ctx, t, node, fmt.Sprintf("ip link add %[1]s type bridge; ip address add 10.96.255.1/32 dev %[1]s", name))
@@ -206,7 +207,8 @@ func TestCiliumAndALeftoverOfIPVSTakeNoAddress(t *testing.T) {
 	}
 }
 
-// ServiceLB leaves the addresses of the nodes in the status. The Service is created before the pool, as in a migration.
+// ServiceLB leaves the addresses of the nodes in the status. The Service is created before the
+// pool, as in a migration.
 func TestTakingOverFromServiceLB(t *testing.T) {
 	ctx := herald.Begin(t, cluster)
 	create(ctx, t, "waiting", 80)

@@ -23,7 +23,8 @@ var (
 	blogHost = netip.MustParseAddr("::2f0")
 )
 
-// beginWithProvider applies the page, whose Service "blog" requests a host part. The router then advertises a first prefix.
+// beginWithProvider applies the page, whose Service "blog" requests a host part. The router then
+// advertises a first prefix.
 func beginWithProvider(t *testing.T, first netip.Prefix) context.Context {
 	t.Helper()
 	ctx := begin(t, sources.PrefixPage)
@@ -42,7 +43,8 @@ func beginWithProvider(t *testing.T, first netip.Prefix) context.Context {
 	return ctx
 }
 
-// awaitMove waits until each Service answers with its host part in a prefix, and still has its IPv4 address.
+// awaitMove waits until each Service answers with its host part in a prefix, and still has its IPv4
+// address.
 func awaitMove(ctx context.Context, t *testing.T, before map[string][]netip.Addr, prefix netip.Prefix) {
 	t.Helper()
 	after := must.Get(sources.AwaitAll(ctx, cluster, "the addresses in "+prefix.String(), func(name string, has []netip.Addr) bool {

@@ -1,3 +1,3 @@
-// Package website follows the instructions in the documentation: it applies the manifests and runs the commands of all pages in one
-// cluster.
+// Package website follows the instructions in the documentation: it applies the manifests and runs
+// the commands of all pages in one cluster.
 package website

@@ -14,7 +14,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// gitOpsTool is Argo CD or Flux. The test reads the CRD from the tool's Go module. The module is not in go.mod, because no package imports it.
+// gitOpsTool is Argo CD or Flux. The test reads the CRD from the tool's Go module. The module is
+// not in go.mod, because no package imports it.
 type gitOpsTool struct {
 	module    string // path@version
 	sum       string // as in go.sum
@@ -37,7 +38,8 @@ var gitOpsTools = []gitOpsTool{
 	},
 }
 
-// define creates the namespace and the CRD of the tool, so that the API server validates the tool's objects. The tool itself does not run.
+// define creates the namespace and the CRD of the tool, so that the API server validates the tool's
+// objects. The tool itself does not run.
 func (g gitOpsTool) define(ctx context.Context, l *lab.Lab) error {
 	dir, err := g.download(ctx)
 	if err != nil {

@@ -19,8 +19,9 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// A killed API server is noticed at once, because its kernel closes the connection of the check. One that hangs is noticed within
-// checkPause + slowTime + hangTime. A slow answer to /readyz alone is no hang: the API server waits two seconds for etcd.
+// A killed API server is noticed at once, because its kernel closes the connection of the check.
+// One that hangs is noticed within checkPause + slowTime + hangTime. A slow answer to /readyz alone
+// is no hang: the API server waits two seconds for etcd.
 const (
 	checkPause = time.Second
 	slowTime   = 300 * time.Millisecond
@@ -91,7 +92,8 @@ func (c *check) once(ctx context.Context) finding {
 	return finding{apiaddress.Down, err.Error()}
 }
 
-// withExtraPorts takes back the readiness if one of these ports is closed. RKE2, for example, can stop while its API server goes on.
+// withExtraPorts takes back the readiness if one of these ports is closed. RKE2, for example, can
+// stop while its API server goes on.
 func (c *check) withExtraPorts(ctx context.Context, f finding) finding {
 	if f.health != apiaddress.Ready {
 		return f
@@ -136,7 +138,8 @@ func (c *check) askReady(ctx context.Context) (status int, body string, err erro
 	return c.conn.receive()
 }
 
-// token reads the file for each check, because the kubelet replaces the token. Without one, the answer of the API server shows the problem.
+// token reads the file for each check, because the kubelet replaces the token. Without one, the
+// answer of the API server shows the problem.
 func (c *check) token() string {
 	if c.tokenFile == "" {
 		return ""
@@ -145,8 +148,8 @@ func (c *check) token() string {
 	return string(token)
 }
 
-// ping sends a request that needs no etcd, and waits in no queue of an overloaded API server: the FlowSchema "probes" exempts this path.
-// Any answer shows that the API server runs, even a refusal.
+// ping sends a request that needs no etcd, and waits in no queue of an overloaded API server: the
+// FlowSchema "probes" exempts this path. Any answer shows that the API server runs, even a refusal.
 func (c *check) ping(ctx context.Context) error {
 	deadline := time.Now().Add(hangTime)
 	conn, err := c.dial(ctx)
@@ -160,7 +163,8 @@ func (c *check) ping(ctx context.Context) error {
 	return conn.await(time.Until(deadline))
 }
 
-// judge reads an answer to /readyz. Its body has a line like "[-]etcd failed: reason withheld" for each check that has failed.
+// judge reads an answer to /readyz. Its body has a line like "[-]etcd failed: reason withheld" for
+// each check that has failed.
 func judge(status int, body string) finding {
 	var failed []string
 	for line := range strings.Lines(body) {
@@ -183,7 +187,8 @@ func judge(status int, body string) finding {
 	return finding{apiaddress.NotReady, fmt.Sprintf("/readyz returns %d", status)}
 }
 
-// connection is an HTTP/1.1 connection. Unlike an http.Client, it shows when the server closes it, and it needs no goroutines.
+// connection is an HTTP/1.1 connection. Unlike an http.Client, it shows when the server closes it,
+// and it needs no goroutines.
 type connection struct {
 	*tls.Conn
 	limit  *io.LimitedReader
@@ -192,7 +197,8 @@ type connection struct {
 	keep func() bool
 }
 
-// dial does not verify the certificate, just like the probes of the kubelet: a connection with a token does not leave this node.
+// dial does not verify the certificate, just like the probes of the kubelet: a connection with a
+// token does not leave this node.
 func (c *check) dial(ctx context.Context) (*connection, error) {
 	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: hangTime, KeepAlive: -1, Control: c.control}, Config: &tls.Config{InsecureSkipVerify: true}}
 	raw, err := dialer.DialContext(ctx, "tcp", c.server.String())

@@ -14,8 +14,8 @@ import (
 // The limits of a secret, in bytes.
 const minSecret, maxSecret = 16, 64 << 10
 
-// deriveKey writes the key for an address into a file. An init container does that, so that the process which listens on the network never
-// sees the secret of the cluster.
+// deriveKey writes the key for an address into a file. An init container does that, so that the
+// process which listens on the network never sees the secret of the cluster.
 func deriveKey(from, to string, address netip.Addr) error {
 	secret, err := readSecret(from)
 	if err != nil {

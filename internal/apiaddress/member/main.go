@@ -1,14 +1,17 @@
-// Package member is the program that provides the address of the Kubernetes API server on a control-plane node. It needs no API server.
+// Package member is the program that provides the address of the Kubernetes API server on a
+// control-plane node. It needs no API server.
 //
 //	check ─► State ─► gossip ─► apiaddress.Inputs ─► ownership.Machine ─┬─► redirect           delivers the packets to this node
 //	                                                                    └─► responder.Announcer   answers ARP and NDP
 //
-// "speaker api-server-address" runs it in its own pod. It uses the parts of layer 2, conflict detection included, with other inputs. It finds the
-// other members by broadcast, and not by listing pods. Its Nodes, Service and endpoints come from the payloads of the members. And an nftables table
-// delivers the packets, in place of kube-proxy.
+// "speaker api-server-address" runs it in its own pod. It uses the parts of layer 2, conflict
+// detection included, with other inputs. It finds the other members by broadcast, and not by
+// listing pods. Its Nodes, Service and endpoints come from the payloads of the members. And an
+// nftables table delivers the packets, in place of kube-proxy.
 //
-// A static pod has no credentials, so a member writes no status. The controller reads the address from an annotation of the pod and the ports
-// from its arguments, and the plugin asks each member over HTTP.
+// A static pod has no credentials, so a member writes no status. The controller reads the address
+// from an annotation of the pod and the ports from its arguments, and the plugin asks each member
+// over HTTP.
 //
 //	main.go     On which link does the member run?
 //	options.go  Which flags does it have?
@@ -73,7 +76,8 @@ func Main(ctx context.Context, args []string) error {
 	links := link.New(logger, nil)
 	watching.Go(func() { _ = links.Start(ctx) }) // it retries until ctx ends
 
-	// A member is tied to one link and one address of the node. If they change, a new member replaces it.
+	// A member is tied to one link and one address of the node. If they change, a new member
+	// replaces it.
 	for {
 		at, found := awaitPlace(ctx, logger, links, o.address)
 		if !found {
@@ -93,7 +97,8 @@ type place struct {
 	addr  netip.Addr
 }
 
-// awaitPlace waits until this node is in the network of an address. The result is false if ctx ends first.
+// awaitPlace waits until this node is in the network of an address. The result is false if ctx ends
+// first.
 func awaitPlace(ctx context.Context, l log.Logger, links *link.Watcher, address netip.Addr) (place, bool) {
 	for logged := false; ctx.Err() == nil; {
 		if all := places(links.Links(), address); len(all) > 0 {
@@ -123,7 +128,8 @@ func places(links []lb.Link, address netip.Addr) (out []place) {
 	return out
 }
 
-// only returns the link of the place, without the shared address. It also reports whether any link has that address.
+// only returns the link of the place, without the shared address. It also reports whether any link
+// has that address.
 func (p place) only(links []lb.Link, address netip.Addr) (out []lb.Link, assigned bool) {
 	shared := func(p netip.Prefix) bool { return p.Addr() == address }
 	out = []lb.Link{}

@@ -30,8 +30,8 @@ const (
 	// pingInterval is longer than a speaker's, to leave CPU time for the checks of the API server.
 	pingInterval    = 70 * time.Millisecond
 	refreshInterval = time.Minute
-	// silenceTime is how long a member may be silent while its kernel answers pings. On a busy node, that is no reason to move the address: the
-	// redirect works for longer than that.
+	// silenceTime is how long a member may be silent while its kernel answers pings. On a busy
+	// node, that is no reason to move the address: the redirect works for longer than that.
 	silenceTime = 2 * time.Second
 	// renewPause is the time between two renewals of the redirect.
 	renewPause = nft.Lifetime / 4
@@ -125,7 +125,8 @@ func (m *member) run(ctx context.Context, key []byte) (err error) {
 	return m.follow(ctx, parts)
 }
 
-// follow updates the member after each change. It hands over when ctx ends, and fails when "parts" ends.
+// follow updates the member after each change. It hands over when ctx ends, and fails when "parts"
+// ends.
 func (m *member) follow(ctx, parts context.Context) error {
 	renew := time.NewTicker(renewPause)
 	defer renew.Stop()
@@ -148,7 +149,8 @@ func (m *member) follow(ctx, parts context.Context) error {
 	return m.handOver()
 }
 
-// setLinks passes on the link, and reports whether this node has moved to another place. A node without any place waits where it is.
+// setLinks passes on the link, and reports whether this node has moved to another place. A node
+// without any place waits where it is.
 func (m *member) setLinks() (moved bool) {
 	all := m.links.Links()
 	var own []lb.Link
@@ -190,7 +192,8 @@ func (m *member) found(f finding) {
 	m.finding = f
 }
 
-// answering starts the redirect before clients get the MAC address of this node. update repeats it, and handles errors.
+// answering starts the redirect before clients get the MAC address of this node. update repeats it,
+// and handles errors.
 func (m *member) answering(all []lb.Announcement) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

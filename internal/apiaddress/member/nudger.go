@@ -10,8 +10,9 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// nudgePauses are the pauses before the nudges that follow a move. This node may know the next owner before its kernel has the MAC address, so one
-// nudge is not enough. Linux answers at most one in 500 ms (net.ipv4.tcp_invalid_ratelimit).
+// nudgePauses are the pauses before the nudges that follow a move. This node may know the next
+// owner before its kernel has the MAC address, so one nudge is not enough. Linux answers at most
+// one in 500 ms (net.ipv4.tcp_invalid_ratelimit).
 var nudgePauses = []time.Duration{50 * time.Millisecond, 550 * time.Millisecond, 550 * time.Millisecond, time.Second, 2 * time.Second}
 
 // nudgeAfterMoves calls nudge several times after each signal, until ctx ends.

@@ -30,7 +30,8 @@ type watcher struct {
 	checkNow  wake.Signal
 	zero      time.Time
 
-	// mu guards the next fields. The timer causes an update of the member. "urgent" means that a frame causes one within frameDelay.
+	// mu guards the next fields. The timer causes an update of the member. "urgent" means that a
+	// frame causes one within frameDelay.
 	mu     sync.Mutex
 	watch  apiaddress.Watch
 	timer  *time.Timer
@@ -70,7 +71,8 @@ func (w *watcher) run(ctx context.Context) {
 	}
 }
 
-// ofOutsider checks the API server of another machine. One that refuses anonymous requests counts as ready.
+// ofOutsider checks the API server of another machine. One that refuses anonymous requests counts
+// as ready.
 func (c *check) ofOutsider(ctx context.Context) apiaddress.Health {
 	defer c.close()
 	status, body, err := c.askReady(ctx)
@@ -110,7 +112,8 @@ func (w *watcher) seen(u responder.Use) {
 	}
 }
 
-// step carries out the orders of the Watch. It returns the permit, and the MAC addresses of the outsiders.
+// step carries out the orders of the Watch. It returns the permit, and the MAC addresses of the
+// outsiders.
 func (w *watcher) step(s apiaddress.Situation, isMember func(lb.MAC) bool) (permit apiaddress.Permit, outsiders []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -17,7 +17,8 @@ import (
 	"github.com/herald-lb/herald/internal/process/metrics"
 )
 
-// The limits of the HTTP server. It needs no credentials, because nobody could check them while the API server is down.
+// The limits of the HTTP server. It needs no credentials, because nobody could check them while the
+// API server is down.
 const (
 	maxFromOne, maxConnections = 8, 256
 	requestTimeout             = 5 * time.Second
@@ -66,7 +67,8 @@ func newWeb(o options) *web {
 
 func (w *web) close() { _ = w.server.Close() }
 
-// limit closes new connections beyond the limits. It spares the loopback address, so that a flood cannot fail the probe of the kubelet.
+// limit closes new connections beyond the limits. It spares the loopback address, so that a flood
+// cannot fail the probe of the kubelet.
 func (w *web) limit(conn net.Conn, state http.ConnState) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

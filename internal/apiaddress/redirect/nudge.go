@@ -12,8 +12,9 @@ import (
 	"github.com/herald-lb/herald/internal/net/nft"
 )
 
-// Nudge makes each connection from this node to the address send one packet, and returns their number. A new owner resets a connection that it
-// does not know, but only if it gets a packet. An idle watch of kube-proxy would send the next one after 30 s.
+// Nudge makes each connection from this node to the address send one packet, and returns their
+// number. A new owner resets a connection that it does not know, but only if it gets a packet. An
+// idle watch of kube-proxy would send the next one after 30 s.
 //
 // A connection that still works takes no harm. The kernel could also destroy the socket, but after
 // that error, client-go waits and lists all objects again.
@@ -39,7 +40,8 @@ func (r *Redirect) Nudge() (int, error) {
 // connection is a TCP connection as its client sees it.
 type connection struct{ client, server netip.AddrPort }
 
-// connections returns the established connections to the delivered ports. It does not see those of pods that have their own network.
+// connections returns the established connections to the delivered ports. It does not see those of
+// pods that have their own network.
 func (r *Redirect) connections() (all []connection, err error) {
 	sockets, err := netlink.SocketDiagTCP(nft.FamilyOf(r.Address).Number)
 	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {

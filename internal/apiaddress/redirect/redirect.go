@@ -1,5 +1,6 @@
-// Package redirect makes the kernel deliver the packets for an address to this node, although no interface has that address. The kernel
-// therefore never answers ARP for it and never uses it as a source, and the kubelet cannot take it for the address of the node.
+// Package redirect makes the kernel deliver the packets for an address to this node, although no
+// interface has that address. The kernel therefore never answers ARP for it and never uses it as a
+// source, and the kubelet cannot take it for the address of the node.
 //
 // The package installs one nftables table, whose rules stop applying if the process is killed or
 // frozen: see package nft. The table does not deliver the connections of [nft.Privileged] sockets
@@ -20,22 +21,24 @@ type Config struct {
 	Address, To netip.Addr
 	// Link is the index of the link on which clients send to the address.
 	Link int
-	// Ports are the TCP ports that are delivered, besides pings. Other ports stay closed, because firewalld accepts all translated connections.
+	// Ports are the TCP ports that are delivered, besides pings. Other ports stay closed, because
+	// firewalld accepts all translated connections.
 	Ports []uint16
 }
 
 // State says which rules apply.
 type State struct {
-	// Deliver sends new connections to this node, also those of the node itself and of its pods. It resets their older connections, which
-	// lead to another node.
+	// Deliver sends new connections to this node, also those of the node itself and of its pods. It
+	// resets their older connections, which lead to another node.
 	Deliver bool
-	// Unassigned says that no interface has the address. Otherwise, connections without a translation end on this node, and no rule disturbs them.
+	// Unassigned says that no interface has the address. Otherwise, connections without a
+	// translation end on this node, and no rule disturbs them.
 	Unassigned bool
-	// HideRefusals drops the reset with which the kernel refuses a connection to a closed port. The client then repeats its SYN after a
-	// second, and reaches the next owner of the address.
+	// HideRefusals drops the reset with which the kernel refuses a connection to a closed port. The
+	// client then repeats its SYN after a second, and reaches the next owner of the address.
 	HideRefusals bool
-	// Evict resets the connections that were delivered earlier, unless Deliver is set. Those of the node itself and of its pods would
-	// otherwise outlast a move.
+	// Evict resets the connections that were delivered earlier, unless Deliver is set. Those of the
+	// node itself and of its pods would otherwise outlast a move.
 	Evict bool
 }
 

@@ -29,12 +29,14 @@ func (r *Redirect) addRules(b *nft.Builder) {
 	f := nft.FamilyOf(r.Address)
 	inFamily := nft.In(f)
 
-	// During a handover, a SYN can pass through the next owner. If that node tracked the connection, it would not translate the repeated SYN.
+	// During a handover, a SYN can pass through the next owner. If that node tracked the
+	// connection, it would not translate the repeated SYN.
 	toAddress := inFamily.Address(f.Destination, r.Address)
 	b.Filter("passing", nftables.ChainHookPrerouting, nft.RawPriority,
 		toAddress.From(r.Link).While(unassigned).Unless(deliver).Then(&expr.Notrack{}))
 
-	// A tracked nudge would clash with a connection that this node has translated, and get another port.
+	// A tracked nudge would clash with a connection that this node has translated, and get another
+	// port.
 	b.Filter("nudges", nftables.ChainHookOutput, nft.RawPriority, inFamily.Own().Address(f.Source, r.Address).Then(&expr.Notrack{}))
 
 	delivered := toAddress.While(deliver)
@@ -47,17 +49,19 @@ func (r *Redirect) addRules(b *nft.Builder) {
 	b.NAT("arriving", nftables.ChainHookPrerouting, translations...)
 	b.NAT("local", nftables.ChainHookOutput, append([]nft.Rule{bypass}, translations...)...)
 
-	// A packet that still has the address after NAT belongs to a connection with the previous owner, or is for another port.
+	// A packet that still has the address after NAT belongs to a connection with the previous
+	// owner, or is for another port.
 	stale := delivered.While(unassigned).Protocol(unix.IPPROTO_TCP).Reset()
 	b.Filter("stale-local", nftables.ChainHookOutput, nft.FilterPriority, bypass, stale)
-	// The kernel would forward a unicast neighbor solicitation to the previous owner. That node would ask for the address in vain for 3 s, and its own
-	// connections would fail with it.
+	// The kernel would forward a unicast neighbor solicitation to the previous owner. That node
+	// would ask for the address in vain for 3 s, and its own connections would fail with it.
 	b.Filter("stale-pods", nftables.ChainHookForward, nft.FilterPriority, stale, delivered.While(unassigned).Drop())
 
 	b.Filter("evicted", nftables.ChainHookInput, nft.FilterPriority,
 		inFamily.While(evict).Unless(deliver).Translated().SentTo(r.Address).Protocol(unix.IPPROTO_TCP).Reset())
 
-	// The answer to a SYN for a closed port has the sequence number 0, and the flags RST and ACK (RFC 9293 section 3.10.7.1).
+	// The answer to a SYN for a closed port has the sequence number 0, and the flags RST and ACK
+	// (RFC 9293 section 3.10.7.1).
 	const rstAck = nft.RST | nft.ACK
 	b.Filter("refusals", nftables.ChainHookPostrouting, nft.LastPriority,
 		inFamily.Address(f.Source, r.Address).While(hide).Translated().Protocol(unix.IPPROTO_TCP).Transport(4, 0, 0, 0, 0).Bits(nft.TCPFlags, rstAck, rstAck).Drop())

@@ -15,23 +15,28 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// FirstPoolsGrace is the minimum grace period after the first pool appears, because the same "kubectl apply" may create more pools.
+// FirstPoolsGrace is the minimum grace period after the first pool appears, because the same
+// "kubectl apply" may create more pools.
 const FirstPoolsGrace = 10 * time.Second
 
-// Allocator decides which Service has which addresses. It does no I/O: its caller reads and writes the Services.
+// Allocator decides which Service has which addresses. It does no I/O: its caller reads and writes
+// the Services.
 type Allocator struct {
 	// wake and usageChanged are set by OnOutdated and OnUsage.
 	wake         func(lb.ServiceKey)
 	usageChanged func()
-	// NeedsProbes signals that Services wait for probes, or that a Service may have requested a quarantined address.
+	// NeedsProbes signals that Services wait for probes, or that a Service may have requested a
+	// quarantined address.
 	NeedsProbes wake.Signal
 	// grace is the time for which Services keep addresses that were removed from all pools.
 	grace time.Duration
 
 	mu sync.Mutex
-	// ipam holds the assignments. On a standby, it only remembers which addresses Services had until recently.
+	// ipam holds the assignments. On a standby, it only remembers which addresses Services had
+	// until recently.
 	ipam *ipam.Allocator
-	// loaded holds the pools from the last call of Load. Before the first call, the field is nil, and the allocator does not know the used addresses.
+	// loaded holds the pools from the last call of Load. Before the first call, the field is nil,
+	// and the allocator does not know the used addresses.
 	loaded    *loadedPools
 	keepUntil time.Time // the end of the grace period
 	// removed holds the Services that were removed between the calls of Prepare and Load.
@@ -46,12 +51,14 @@ type loadedPools struct {
 
 // Options are the settings of an [Allocator].
 type Options struct {
-	// Grace is how long Services keep addresses that were removed from all pools. ReuseDelay is how long released addresses stay reserved.
-	// Grace also limits how long a Service holds an address that it may no longer share.
+	// Grace is how long Services keep addresses that were removed from all pools. ReuseDelay is how
+	// long released addresses stay reserved. Grace also limits how long a Service holds an address
+	// that it may no longer share.
 	Grace, ReuseDelay time.Duration
 	// Quarantine is how long another machine must be silent before its address is assigned.
 	Quarantine time.Duration
-	// CanProbe reports whether a Service should wait for the probe of an address. If it is nil, none waits.
+	// CanProbe reports whether a Service should wait for the probe of an address. If it is nil,
+	// none waits.
 	CanProbe func(netip.Addr) bool
 }
 
@@ -65,10 +72,12 @@ func New(o Options) *Allocator {
 	return &Allocator{wake: func(lb.ServiceKey) {}, usageChanged: func() {}, NeedsProbes: wake.New(), grace: o.Grace, ipam: assignments}
 }
 
-// OnOutdated sets the function that gets each Service that may need a new status. It must not block. Set it before the first use.
+// OnOutdated sets the function that gets each Service that may need a new status. It must not
+// block. Set it before the first use.
 func (a *Allocator) OnOutdated(enqueue func(lb.ServiceKey)) { a.wake = enqueue }
 
-// OnUsage sets the function that is called when the number of used addresses may have changed. It must not block. Set it before the first use.
+// OnUsage sets the function that is called when the number of used addresses may have changed. It
+// must not block. Set it before the first use.
 func (a *Allocator) OnUsage(changed func()) { a.usageChanged = changed }
 
 // IsLoaded reports whether the allocator knows the used addresses. It does so only on the leader.
@@ -86,7 +95,8 @@ func (a *Allocator) Reset() {
 	a.loaded = nil
 }
 
-// Use calls f, which reads or changes the assignments. It then wakes the Services that can now show new addresses in their status.
+// Use calls f, which reads or changes the assignments. It then wakes the Services that can now show
+// new addresses in their status.
 func (a *Allocator) Use(f func(*ipam.Allocator)) {
 	a.Change(f)
 	a.usageChanged()
@@ -103,8 +113,9 @@ func (a *Allocator) Change(f func(*ipam.Allocator)) {
 	}
 }
 
-// Prepare begins to load a configuration. If the result "outdated" is false, the pools are already loaded. Otherwise the caller must list all Services
-// and call Load, which skips the Services that were removed in the meantime. The second result is the time left in the grace period.
+// Prepare begins to load a configuration. If the result "outdated" is false, the pools are already
+// loaded. Otherwise the caller must list all Services and call Load, which skips the Services that
+// were removed in the meantime. The second result is the time left in the grace period.
 func (a *Allocator) Prepare(c lb.Config, leftovers []string) (outdated bool, grace time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -119,8 +130,9 @@ func (a *Allocator) Prepare(c lb.Config, leftovers []string) (outdated bool, gra
 	return true, grace
 }
 
-// startGrace starts the grace period if an address of the former pools is no longer in any pool, or if the configuration adds the first
-// pools. A new leader also starts the period, because it does not know the former pools.
+// startGrace starts the grace period if an address of the former pools is no longer in any pool, or
+// if the configuration adds the first pools. A new leader also starts the period, because it does
+// not know the former pools.
 func (a *Allocator) startGrace(c lb.Config) {
 	switch {
 	case a.loaded != nil && len(a.loaded.pools) == 0 && len(c.Pools) > 0:
@@ -164,7 +176,8 @@ func (a *Allocator) Decide(svc lb.Service) (d lb.Decision) {
 	return d
 }
 
-// Expect makes other Services avoid the addresses that a Service requests or remembers. The caller must queue that Service afterwards.
+// Expect makes other Services avoid the addresses that a Service requests or remembers. The caller
+// must queue that Service afterwards.
 func (a *Allocator) Expect(svc lb.Service) {
 	a.Change(func(assignments *ipam.Allocator) { assignments.Expect(svc) })
 }
@@ -191,7 +204,8 @@ func (a *Allocator) Remove(svc lb.Service) (held []netip.Addr) {
 	return held
 }
 
-// Usage returns the usage of all pools, and the reserved addresses. It also returns the time at which the next reservation ends, or the zero time.
+// Usage returns the usage of all pools, and the reserved addresses. It also returns the time at
+// which the next reservation ends, or the zero time.
 func (a *Allocator) Usage() (_ map[string]v1beta1.IPAddressPoolStatus, reserved map[lb.PoolName][]lb.Reservation, until time.Time) {
 	var usage []ipam.Usage
 	a.Change(func(assignments *ipam.Allocator) { // the end of a reservation can give a Service a further address

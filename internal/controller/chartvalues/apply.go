@@ -19,7 +19,8 @@ import (
 )
 
 const (
-	// patience is the time for the CRDs and the roles to become ready. Helm waits five minutes for a hook.
+	// patience is the time for the CRDs and the roles to become ready. Helm waits five minutes for
+	// a hook.
 	patience   = 2 * time.Minute
 	retryDelay = time.Second
 )
@@ -28,10 +29,12 @@ const (
 type Phase string
 
 const (
-	// Early is the phase before Helm waits for the release, which may have a Service that needs a pool. Nobody sees the output of this
-	// Job. So it acts only while a Service has no address, deletes nothing, and changes no object if the webhook warns about the change.
+	// Early is the phase before Helm waits for the release, which may have a Service that needs a
+	// pool. Nobody sees the output of this Job. So it acts only while a Service has no address,
+	// deletes nothing, and changes no object if the webhook warns about the change.
 	Early Phase = "early"
-	// Final is the end of an installation or upgrade. The Job makes all changes, and Helm prints its output.
+	// Final is the end of an installation or upgrade. The Job makes all changes, and Helm prints
+	// its output.
 	Final Phase = "final"
 	// Rollback is like Final, but the Job keeps an object if the webhook warns about its deletion.
 	Rollback Phase = "rollback"
@@ -103,7 +106,8 @@ func (j *Job) prepare(ctx context.Context) error {
 	return j.disown(ctx, existing)
 }
 
-// someServiceMayWait is false if all LoadBalancer Services have addresses. Helm and Argo CD create Services before Jobs.
+// someServiceMayWait is false if all LoadBalancer Services have addresses. Helm and Argo CD create
+// Services before Jobs.
 func (j *Job) someServiceMayWait(ctx context.Context) bool {
 	var services corev1.ServiceList
 	err := j.Client.List(ctx, &services, client.MatchingFields{"spec.type": string(corev1.ServiceTypeLoadBalancer)})
@@ -147,7 +151,8 @@ func (j *Job) apply(ctx context.Context) error {
 		return nil
 	}
 	if len(denials) > 0 {
-		// Services keep the addresses of a deleted pool for a minute. The next attempt writes the pool that replaces it, and deletes the rest.
+		// Services keep the addresses of a deleted pool for a minute. The next attempt writes the
+		// pool that replaces it, and deletes the rest.
 		p.removed = slices.DeleteFunc(p.removed, func(r removal) bool { return !r.inTheWay })
 	}
 	return errors.Join(append(denials, j.deleteRemoved(ctx, p))...)
@@ -195,7 +200,8 @@ func (p plan) expects(v value, err error) bool {
 	return apierrors.IsForbidden(err) && p.conflicting[v.ref]
 }
 
-// isHarmless reports whether a value can be written while nobody reads the warnings. The final Job gets those about a new object again.
+// isHarmless reports whether a value can be written while nobody reads the warnings. The final Job
+// gets those about a new object again.
 func (j *Job) isHarmless(ctx context.Context, p plan, v value) bool {
 	if p.conflicting[v.ref] {
 		return false

@@ -1,18 +1,22 @@
-// Package chartvalues creates, changes and deletes the pools, advertisements and peers that are values of the Helm chart. It runs in the Jobs
-// of the chart, which pass it a Secret with the values. The controller's own account may not write these objects.
+// Package chartvalues creates, changes and deletes the pools, advertisements and peers that are
+// values of the Helm chart. It runs in the Jobs of the chart, which pass it a Secret with the
+// values. The controller's own account may not write these objects.
 //
 // # Why the objects are not templates
 //
-// Helm looks up the kinds of all templates before it creates any, so a first installation cannot have a CRD and an object of that kind.
-// Templates from the second revision on would lose something:
-//   - A rollback to the first revision would delete all objects. So would a tool that uninstalls a failed release to install it again.
-//     The annotation that prevents this also keeps the objects whose values are removed.
-//   - Helm creates before it deletes, so the webhook would deny a pool with a new name and the old range.
+// Helm looks up the kinds of all templates before it creates any, so a first installation cannot
+// have a CRD and an object of that kind. Templates from the second revision on would lose something:
+//   - A rollback to the first revision would delete all objects. So would a tool that uninstalls a
+//     failed release to install it again. The annotation that prevents this also keeps the objects
+//     whose values are removed.
+//   - Helm creates before it deletes, so the webhook would deny a pool with a new name and the old
+//     range.
 //   - Helm writes one object after the other, and so would apply a part of invalid values.
 //
 // # What is deleted
 //
-// The objects have no owner, so nothing but a Job deletes them. A Job deletes only objects that a Job of the release has created.
+// The objects have no owner, so nothing but a Job deletes them. A Job deletes only objects that a
+// Job of the release has created.
 //
 // # Where to look
 //

@@ -11,7 +11,8 @@ import (
 	"github.com/herald-lb/herald/internal/config"
 )
 
-// disown removes the owner references to the Secret, also from the copies that users have made. Kubernetes would delete these objects with the Secret.
+// disown removes the owner references to the Secret, also from the copies that users have made.
+// Kubernetes would delete these objects with the Secret.
 func (j *Job) disown(ctx context.Context, existing config.Objects) error {
 	isSecret := func(owner metav1.OwnerReference) bool { return owner.Kind == "Secret" && owner.Name == j.Secret.Name }
 	for ref, object := range existing.All() {

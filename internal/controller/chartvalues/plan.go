@@ -18,7 +18,8 @@ import (
 type plan struct {
 	existing config.Objects
 	values   []value
-	// conflicting has the objects that the webhook denies until others have changed, such as a pool with a new name and the old range.
+	// conflicting has the objects that the webhook denies until others have changed, such as a pool
+	// with a new name and the old range.
 	conflicting map[lb.ObjectRef]bool
 	// removed has the objects whose values are gone.
 	removed []removal
@@ -34,7 +35,8 @@ type removal struct {
 	inTheWay bool
 }
 
-// newPlan fails if the values name an object of somebody else, or if the configuration would be invalid in the end.
+// newPlan fails if the values name an object of somebody else, or if the configuration would be
+// invalid in the end.
 func newPlan(existing config.Objects, values []value, secret string) (plan, error) {
 	p := plan{existing: existing, values: values, conflicting: map[lb.ObjectRef]bool{}}
 	var removed []lb.ObjectRef
@@ -62,8 +64,9 @@ func newPlan(existing config.Objects, values []value, secret string) (plan, erro
 	return p, checkResult(existing, values, p.replaced, removed)
 }
 
-// isCreatedByJob reports whether nobody but a Job has set the label of the release. A user has set it on a copy of an object, and on an
-// object that was handed over. The API server records who sets a field, and a copy does not inherit that record.
+// isCreatedByJob reports whether nobody but a Job has set the label of the release. A user has set
+// it on a copy of an object, and on an object that was handed over. The API server records who sets
+// a field, and a copy does not inherit that record.
 func isCreatedByJob(object config.Object, secret string) bool {
 	var managers []string
 	for _, entry := range object.GetManagedFields() {
@@ -107,7 +110,8 @@ func checkResult(objects config.Objects, values []value, replaced, removed []lb.
 	return nil
 }
 
-// after returns the objects after a change, or the unchanged objects and the denial of the webhook. A version of nil deletes the object.
+// after returns the objects after a change, or the unchanged objects and the denial of the webhook.
+// A version of nil deletes the object.
 func after(objects config.Objects, ref lb.ObjectRef, version []byte) (config.Objects, error) {
 	preview, err := webhook.NewPreview(objects, ref, ref.Namespace, version)
 	if err != nil {

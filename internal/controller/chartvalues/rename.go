@@ -8,7 +8,8 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 )
 
-// The webhook denies a pool with a new name and the old range until the old one is deleted. Its Services have to stay announced in between.
+// The webhook denies a pool with a new name and the old range until the old one is deleted. Its
+// Services have to stay announced in between.
 
 func (v value) isAdvertisement() bool {
 	return v.ref.Kind == "L2Advertisement" || v.ref.Kind == "BGPAdvertisement"

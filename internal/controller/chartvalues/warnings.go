@@ -39,7 +39,8 @@ func (j *Job) warn(subject string, warnings ...string) {
 	}
 }
 
-// awaitWebhook reports whether the webhook reviews changes. While the controllers start, the API server accepts changes without a review.
+// awaitWebhook reports whether the webhook reviews changes. While the controllers start, the API
+// server accepts changes without a review.
 func (j *Job) awaitWebhook(ctx context.Context) bool {
 	deadline := time.Now().Add(j.WebhookTimeout)
 	for !j.webhookAnswers(ctx) {

@@ -28,7 +28,8 @@ type Cluster struct {
 	API client.WithWatch
 	// Writes counts the writes of statuses.
 	Writes atomic.Int32
-	// refuse is the error that the API server returns for status writes. If it is nil, the writes succeed.
+	// refuse is the error that the API server returns for status writes. If it is nil, the writes
+	// succeed.
 	refuse atomic.Pointer[error]
 
 	recorder *kube.Events

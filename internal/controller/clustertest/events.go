@@ -13,7 +13,8 @@ import (
 // eventSink replaces the API server as the receiver of events.
 type eventSink struct{ arrived chan string }
 
-// RoundTrip accepts a request that creates an event, and rejects a patch that only increases the count of an event.
+// RoundTrip accepts a request that creates an event, and rejects a patch that only increases the
+// count of an event.
 func (s *eventSink) RoundTrip(r *http.Request) (*http.Response, error) {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
@@ -37,7 +38,8 @@ func answer(r *http.Request, status int, contentType, body string) *http.Respons
 	}
 }
 
-// NewEvents returns the events since the last call. Events arrive in order, so it sends a marker event and waits for it.
+// NewEvents returns the events since the last call. Events arrive in order, so it sends a marker
+// event and waits for it.
 func (c *Cluster) NewEvents() []string {
 	c.marks++
 	mark := fmt.Sprintf("mark-%d", c.marks)

@@ -29,7 +29,8 @@ func Pool(name string, addresses ...string) *v1beta1.IPAddressPool {
 	}
 }
 
-// Service returns a Service of type LoadBalancer. Its creation time is a fixed time plus the given number of minutes.
+// Service returns a Service of type LoadBalancer. Its creation time is a fixed time plus the given
+// number of minutes.
 func Service(name string, minute int, changes ...func(*corev1.Service)) *corev1.Service {
 	svc := &corev1.Service{
 		ObjectMeta: metav1.ObjectMeta{
@@ -94,7 +95,8 @@ var (
 	ErrNoRole          = apierrors.NewForbidden(corev1.Resource("pods"), "", errors.New("no role allows it"))
 )
 
-// AnsweringDryRuns returns a client with some objects. Its writes must be dry runs, and get the result of a function.
+// AnsweringDryRuns returns a client with some objects. Its writes must be dry runs, and get the
+// result of a function.
 func AnsweringDryRuns(t *testing.T, answer func() error, objects ...client.Object) client.Client {
 	t.Helper()
 	answerIf := func(isDryRun bool) error {

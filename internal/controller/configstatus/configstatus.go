@@ -23,13 +23,13 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// configStatusPause is the pause between two rounds of writes. It limits each object to one write per second, even during a burst of
-// Service changes or while a session flaps.
+// configStatusPause is the pause between two rounds of writes. It limits each object to one write
+// per second, even during a burst of Service changes or while a session flaps.
 const configStatusPause = time.Second
 
-// Writer is the only writer of the status of configuration objects: whether an object is valid, how many addresses of
-// a pool are used, and which sessions with a BGPPeer are established. It also reports problems in events and in the
-// ConfigurationState.
+// Writer is the only writer of the status of configuration objects: whether an object is valid, how
+// many addresses of a pool are used, and which sessions with a BGPPeer are established. It also
+// reports problems in events and in the ConfigurationState.
 type Writer struct {
 	logger    log.Logger
 	writer    *contested.Writer
@@ -64,7 +64,8 @@ func NewWriter(o Options) *Writer {
 // UsageChanged causes another round of writes. It does not block.
 func (s *Writer) UsageChanged() { s.changed.Notify() }
 
-// SnapshotTaken causes another round of writes. It does not let a pool that has to follow another network wait for the next round: its Services move only after the write.
+// SnapshotTaken causes another round of writes. It does not let a pool that has to follow another
+// network wait for the next round: its Services move only after the write.
 func (s *Writer) SnapshotTaken() {
 	s.changed.Notify()
 	latest := s.snapshots.Latest()
@@ -109,7 +110,8 @@ func (s *Writer) Write(ctx context.Context, latest *snapshot.Snapshot) (failed e
 		if pool, ok := want.(*v1beta1.IPAddressPool); ok {
 			moves = setPoolStatus(latest, pool, usage)
 		}
-		// The snapshot is incomplete if the cluster has MetalLB's RBAC roles. The cluster may then also have MetalLB's CRDs, which lack these fields.
+		// The snapshot is incomplete if the cluster has MetalLB's RBAC roles. The cluster may then
+		// also have MetalLB's CRDs, which lack these fields.
 		if latest.Complete {
 			config.SetReservations(want, reserved[lb.PoolName(ref.Name)])
 			config.SetQuarantine(want, quarantine[lb.PoolName(ref.Name)])
@@ -135,7 +137,8 @@ func (s *Writer) Write(ctx context.Context, latest *snapshot.Snapshot) (failed e
 	return failed
 }
 
-// setPoolStatus sets the usage of a pool, and the addresses that it has from the nodes. It describes the networks that are new in the status.
+// setPoolStatus sets the usage of a pool, and the addresses that it has from the nodes. It
+// describes the networks that are new in the status.
 func setPoolStatus(s *snapshot.Snapshot, pool *v1beta1.IPAddressPool, usage map[string]v1beta1.IPAddressPoolStatus) (moves []string) {
 	if status, known := usage[pool.Name]; known {
 		old := pool.Status

@@ -163,7 +163,8 @@ func TestTheStatusOfAPeerFollowsTheNodes(t *testing.T) {
 		"a: the node no longer exists | Valid=True")
 }
 
-// The invalid version of the peer selects no node. The status must still count node "a", which the last valid version selects.
+// The invalid version of the peer selects no node. The status must still count node "a", which the
+// last valid version selects.
 func TestTheLastValidVersionOfAPeerDecidesWhichNodesCount(t *testing.T) {
 	c := newStatusCluster(t, append(clustertest.SpeakerOn("a"), clustertest.Tor(unchanged), sessionOf("a", up))...)
 	c.writeStatuses()

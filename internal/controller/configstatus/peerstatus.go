@@ -19,8 +19,8 @@ import (
 // conditionEstablished is True while all sessions with a peer are established.
 const conditionEstablished = "Established"
 
-// reportedProblems returns the problems and notices that speakers report about a peer. The controller cannot find all of these problems itself,
-// because only speakers read the peer's Secret.
+// reportedProblems returns the problems and notices that speakers report about a peer. The
+// controller cannot find all of these problems itself, because only speakers read the peer's Secret.
 func reportedProblems(s *snapshot.Snapshot, peer lb.PeerName) (problems, notices []string) {
 	for node, sessions := range s.Sessions[peer] {
 		for _, session := range sessions {
@@ -35,8 +35,9 @@ func reportedProblems(s *snapshot.Snapshot, peer lb.PeerName) (problems, notices
 	return lb.SortedSet(problems), lb.SortedSet(notices)
 }
 
-// sessionNodes returns the nodes that a peer selects and that run a speaker. The selection comes from the last valid version of the
-// peer. If there is no valid version, the selection comes from the current object.
+// sessionNodes returns the nodes that a peer selects and that run a speaker. The selection comes
+// from the last valid version of the peer. If there is no valid version, the selection comes from
+// the current object.
 func sessionNodes(s *snapshot.Snapshot, peer *v1beta2.BGPPeer) []lb.NodeName {
 	nodes := s.Objects.SelectedNodes(lb.ObjectRef{Kind: "BGPPeer", Namespace: peer.Namespace, Name: peer.Name})
 	if i := slices.IndexFunc(s.Config.Peers, func(p lb.Peer) bool { return string(p.Name) == peer.Name }); i >= 0 {
@@ -45,7 +46,8 @@ func sessionNodes(s *snapshot.Snapshot, peer *v1beta2.BGPPeer) []lb.NodeName {
 	return slices.DeleteFunc(nodes, func(n lb.NodeName) bool { return !s.Speakers[n] })
 }
 
-// describeSessions sets the status of a peer from the sessions of all nodes and from the peer's problems.
+// describeSessions sets the status of a peer from the sessions of all nodes and from the peer's
+// problems.
 func describeSessions(s *snapshot.Snapshot, peer *v1beta2.BGPPeer, problems []string) {
 	nodes := sessionNodes(s, peer)
 	sessions := countSessions(s, peer, nodes)
@@ -85,11 +87,13 @@ func oneLine(text string) string { return strings.ReplaceAll(text, "\n", "; ") }
 // tally sorts the sessions of a peer.
 type tally struct {
 	established int
-	// down has the sessions that should be established, the most informative first. "served" has those that other peers have.
+	// down has the sessions that should be established, the most informative first. "served" has
+	// those that other peers have.
 	down, served []downSession
 }
 
-// add records a session that is not established. A node may have several gateways, so the text names the router if "named" is set.
+// add records a session that is not established. A node may have several gateways, so the text
+// names the router if "named" is set.
 func (t *tally) add(node lb.NodeName, session v1beta1.BGPSessionStateStatus, named bool) {
 	router := ""
 	if named {
@@ -156,7 +160,8 @@ func summarize(problems []string, down []downSession) string {
 	return ""
 }
 
-// listed is the maximum number of sessions that the message of a condition names. The full list of a large cluster would not fit.
+// listed is the maximum number of sessions that the message of a condition names. The full list of
+// a large cluster would not fit.
 const listed = 8
 
 func listSessions(sessions []downSession) (out string) {

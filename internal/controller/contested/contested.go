@@ -1,5 +1,5 @@
-// Package contested writes the statuses of Services and configuration objects, which other programs may write, too. Package status decides when
-// to write again.
+// Package contested writes the statuses of Services and configuration objects, which other programs
+// may write, too. Package status decides when to write again.
 package contested
 
 import (
@@ -15,8 +15,8 @@ import (
 	"github.com/herald-lb/herald/internal/kube/status"
 )
 
-// Writer writes statuses that other programs may write, too. While another program keeps changing an object, the writer names that
-// program in a condition.
+// Writer writes statuses that other programs may write, too. While another program keeps changing
+// an object, the writer names that program in a condition.
 type Writer struct {
 	client client.Client
 	guard  *status.Guard
@@ -30,9 +30,10 @@ func NewWriter(c client.Client, guard *status.Guard) *Writer {
 // Forget drops what is known about a deleted object.
 func (w *Writer) Forget(o client.Object) { w.guard.Forget(o) }
 
-// Write writes status and annotations like [kube.WriteStatus], and returns the stored object. If nothing differs, it returns the argument
-// "before". If the write has to wait, it returns nil. If the result "again" is not 0, repeat the call after that time. Write may add the
-// name of the other program to a condition in the argument "want".
+// Write writes status and annotations like [kube.WriteStatus], and returns the stored object. If
+// nothing differs, it returns the argument "before". If the write has to wait, it returns nil. If
+// the result "again" is not 0, repeat the call after that time. Write may add the name of the other
+// program to a condition in the argument "want".
 func (w *Writer) Write(ctx context.Context, before, want client.Object) (stored client.Object, again time.Duration, err error) {
 	rival, untilContestEnds := w.guard.Rival(before)
 	if rival == "" && kube.SameStatus(before, want) {
@@ -63,7 +64,8 @@ func changeOf(before, want client.Object) status.Change {
 	return status.Change{Object: before, Part: status.Status, Content: kube.ContentOf(want)}
 }
 
-// addMessage appends a text to the condition kube.AddressAssigned of a Service, or to the condition Valid of another object, if the condition exists.
+// addMessage appends a text to the condition kube.AddressAssigned of a Service, or to the condition
+// Valid of another object, if the condition exists.
 func addMessage(o client.Object, text string) {
 	kind := kube.ConditionValid
 	if _, ok := o.(*corev1.Service); ok {

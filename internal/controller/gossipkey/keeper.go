@@ -46,11 +46,13 @@ const (
 	secretCheckInterval = 10 * time.Second
 	// secretKey is the name of the key in the Secret.
 	secretKey = "secretkey"
-	// manifestDeployment is the name of the controller's Deployment in the manifests of MetalLB and Herald. The chart uses another name.
+	// manifestDeployment is the name of the controller's Deployment in the manifests of MetalLB and
+	// Herald. The chart uses another name.
 	manifestDeployment = "controller"
 )
 
-// Start runs until ctx ends, and creates the Secret or its key whenever one of them is missing. The elector calls Start again after an error.
+// Start runs until ctx ends, and creates the Secret or its key whenever one of them is missing. The
+// elector calls Start again after an error.
 func (s *Keeper) Start(ctx context.Context) error {
 	if s.options.Name == "" {
 		level.Info(s.options.Logger).Log("msg", "the controller keeps no Secret for gossip: --ml-secret-name is not set")
@@ -63,8 +65,9 @@ func (s *Keeper) Start(ctx context.Context) error {
 	return nil
 }
 
-// ensure creates the Secret or its key if needed. MetalLB and Herald 0.1 made the controller's Deployment the owner of the Secret.
-// The function removes this owner reference, unless older RBAC roles forbid the change.
+// ensure creates the Secret or its key if needed. MetalLB and Herald 0.1 made the controller's
+// Deployment the owner of the Secret. The function removes this owner reference, unless older RBAC
+// roles forbid the change.
 func (s *Keeper) ensure(ctx context.Context) error {
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: s.options.Namespace, Name: s.options.Name}}
 	err := s.options.Client.Get(ctx, client.ObjectKeyFromObject(secret), secret)

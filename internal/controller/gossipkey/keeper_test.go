@@ -16,7 +16,8 @@ import (
 	"github.com/herald-lb/herald/internal/kube/status"
 )
 
-// ensured returns a client and a function. The function makes the controller check the Secret, and returns the stored Secret.
+// ensured returns a client and a function. The function makes the controller check the Secret, and
+// returns the stored Secret.
 func ensured(t *testing.T, objects ...client.Object) (client.Client, func() *corev1.Secret) {
 	t.Helper()
 	c := fake.NewClientBuilder().WithObjects(objects...).Build()
@@ -38,7 +39,8 @@ func ensured(t *testing.T, objects ...client.Object) (client.Client, func() *cor
 	}
 }
 
-// During a migration, MetalLB's speakers also read the Secret. MetalLB's key is 16 random bytes, encoded as 22 characters.
+// During a migration, MetalLB's speakers also read the Secret. MetalLB's key is 16 random bytes,
+// encoded as 22 characters.
 func TestTheSecretHasTheFormatOfMetalLB(t *testing.T) {
 	_, ensure := ensured(t)
 	one := ensure()
@@ -132,7 +134,8 @@ func TestAUserDefinedKeyIsKept(t *testing.T) {
 	}
 }
 
-// Kubernetes deletes an object together with its owner. The Secret must outlive the Deployment, so that speakers that start later get the same key.
+// Kubernetes deletes an object together with its owner. The Secret must outlive the Deployment, so
+// that speakers that start later get the same key.
 func TestOnlyDeploymentsAreRemovedFromTheOwnersOfAnExistingSecret(t *testing.T) {
 	other := metav1.OwnerReference{APIVersion: "bitnami.com/v1alpha1", Kind: "SealedSecret", Name: "memberlist", UID: "1"}
 	_, ensure := ensured(t, &corev1.Secret{

@@ -1,7 +1,10 @@
-// Package guards finds out whether the safeguards of an installation are in place, and says what the controller leaves undone without them.
+// Package guards finds out whether the safeguards of an installation are in place, and says what
+// the controller leaves undone without them.
 //
-//   - policies.go: do the admission policies confine the writes of the controller? For pods and EndpointSlices, package nodefailure asks before each
-//     removal, on every replica. No other write waits for a policy.
-//   - reporter.go: what does the leader say in its log and its ConfigurationState? That includes the missing permission to watch the pods
-//     for the address of the API server, which package snapshot notices.
+//   - policies.go: do the admission policies confine the writes of the controller? For pods and
+//     EndpointSlices, package nodefailure asks before each removal, on every replica. No other
+//     write waits for a policy.
+//   - reporter.go: what does the leader say in its log and its ConfigurationState? That includes
+//     the missing permission to watch the pods for the address of the API server, which package
+//     snapshot notices.
 package guards

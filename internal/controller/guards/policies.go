@@ -17,7 +17,8 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// The pauses between two tests for the reports: while all is well, and otherwise. Each removal of pods has its own tests.
+// The pauses between two tests for the reports: while all is well, and otherwise. Each removal of
+// pods has its own tests.
 const policyRest, policyRetry = 10 * time.Minute, 10 * time.Second
 
 // Policies tests whether the admission policies confine what the controller can write.
@@ -31,7 +32,8 @@ type Policies struct {
 
 // Options name the objects with which the reports test the policies.
 type Options struct {
-	// Pod is the pod of this replica. Without a name, the controller runs outside the cluster with a user's account, and the reports test nothing.
+	// Pod is the pod of this replica. Without a name, the controller runs outside the cluster with
+	// a user's account, and the reports test nothing.
 	Pod types.NamespacedName
 	// RemovesDeadPods is false if the policies for pods and EndpointSlices are not needed.
 	RemovesDeadPods bool
@@ -117,7 +119,8 @@ func (p *Policies) checkSomeSlice(ctx context.Context) error {
 	return nil
 }
 
-// checkWrites tests the policy for all other objects. Only the reports use the result: leaving out these writes would not hinder a stolen token.
+// checkWrites tests the policy for all other objects. Only the reports use the result: leaving out
+// these writes would not hinder a stolen token.
 func (p *Policies) checkWrites(ctx context.Context) error {
 	err := policy.TryWrites(ctx, p.api, p.options.Pod.Namespace, p.options.WebhookConfiguration, p.options.CRD)
 	if errors.Is(err, policy.ErrUnconfined) && policy.LacksRBAC(ctx, p.api) {

@@ -26,7 +26,8 @@ const (
 		": if that lasts, apply the ClusterRole api-server-address and its binding, or set --protect-api-server-address=false"
 )
 
-// Reporter says in the log and in the ConfigurationState which guards are missing, and what follows from that.
+// Reporter says in the log and in the ConfigurationState which guards are missing, and what follows
+// from that.
 type Reporter struct {
 	logger    log.Logger
 	state     State

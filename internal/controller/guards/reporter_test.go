@@ -148,7 +148,8 @@ func TestWithoutRBACOnlyThePoliciesForDeadPodsCount(t *testing.T) {
 	}
 }
 
-// Without status.controller, a plugin has only the condition. That is the case for commit 68cd8a84, and with its CRD.
+// Without status.controller, a plugin has only the condition. That is the case for commit 68cd8a84,
+// and with its CRD.
 func TestTheConditionAloneShowsThePause(t *testing.T) {
 	states := make([]v1beta1.ConfigurationState, 1)
 	_, states[0].Status.Conditions = report.EncodeController(report.Controller{MissingGuards: []string{noAPIAddress}, AssignmentPaused: true})

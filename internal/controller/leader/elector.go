@@ -1,15 +1,17 @@
-// Package leader runs a part of the controller only on the replica that holds a Lease. It adds these features to client-go's leaderelection:
+// Package leader runs a part of the controller only on the replica that holds a Lease. It adds
+// these features to client-go's leaderelection:
 //   - A process that loses the lease keeps running, and tries again.
 //   - Nothing is written after the lease has ended, even by a process that was frozen.
 //   - A leader that is stopped hands over immediately.
 //   - A standby watches the lease, and a leader at rest renews it less often.
-//   - The election works during a migration from MetalLB: with RBAC roles that do not permit Leases, and next to a controller that does not
-//     use Leases.
+//   - The election works during a migration from MetalLB: with RBAC roles that do not permit
+//     Leases, and next to a controller that does not use Leases.
 //
 // Which file answers which question:
 //   - What runs on the leader, and when does it stop? elector.go
 //   - Why can a former leader not write? fence.go
-//   - How long is the lease? terms.go has the settings, and lock.go extends them at rest and while the API server is slow.
+//   - How long is the lease? terms.go has the settings, and lock.go extends them at rest and while
+//     the API server is slow.
 //   - When does a standby take over? standby.go
 //   - What if MetalLB's controller still runs? legacy.go
 package leader
@@ -47,8 +49,9 @@ const LeaseName = "metallb-controller"
 // partRetry is the pause before the Elector restarts a failed [Part].
 const partRetry = 5 * time.Second
 
-// Part is work that only the leader may do. Start runs until ctx ends, which happens when this replica stops leading. The Elector calls Start
-// again when the replica leads again. A part that returns an error is started again.
+// Part is work that only the leader may do. Start runs until ctx ends, which happens when this
+// replica stops leading. The Elector calls Start again when the replica leads again. A part that
+// returns an error is started again.
 type Part interface {
 	Start(ctx context.Context) error
 }
@@ -56,8 +59,8 @@ type Part interface {
 // Options are the settings of an Elector.
 type Options struct {
 	Namespace string
-	// Identity is the name of this replica in the Lease. Use the pod name, so that a restarted container keeps the Lease. The
-	// default is the host name.
+	// Identity is the name of this replica in the Lease. Use the pod name, so that a restarted
+	// container keeps the Lease. The default is the host name.
 	Identity string
 	Terms    Terms
 }
@@ -75,7 +78,8 @@ type Elector struct {
 	leader  atomic.Pointer[string] // the last holder of the Lease
 }
 
-// New returns an Elector that does nothing until Register is called. The Elector increments the given counter each time it updates the Lease.
+// New returns an Elector that does nothing until Register is called. The Elector increments the
+// given counter each time it updates the Lease.
 func New(l log.Logger, o Options, writes prometheus.Counter) *Elector {
 	if o.Identity == "" {
 		o.Identity, _ = os.Hostname() // client-go refuses an empty identity
@@ -83,7 +87,8 @@ func New(l log.Logger, o Options, writes prometheus.Counter) *Elector {
 	return &Elector{logger: l, options: o, writes: writes}
 }
 
-// NewClient creates the manager's client. The client's writes return [ErrNotLeading] while this replica does not lead.
+// NewClient creates the manager's client. The client's writes return [ErrNotLeading] while this
+// replica does not lead.
 func (e *Elector) NewClient(cfg *rest.Config, o client.Options) (client.Client, error) {
 	fenced := *o.HTTPClient
 	fenced.Transport = fencedTransport{&e.fence, fenced.Transport}
@@ -91,7 +96,8 @@ func (e *Elector) NewClient(cfg *rest.Config, o client.Options) (client.Client, 
 	return client.New(cfg, o)
 }
 
-// Register adds the Elector to the manager. The Elector then joins the election, and runs the parts while this replica leads.
+// Register adds the Elector to the manager. The Elector then joins the election, and runs the parts
+// while this replica leads.
 func (e *Elector) Register(mgr ctrl.Manager, direct client.WithWatch, parts ...Part) error {
 	leases, err := coordinationv1client.NewForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
 	if err != nil {
@@ -103,7 +109,8 @@ func (e *Elector) Register(mgr ctrl.Manager, direct client.WithWatch, parts ...P
 	return mgr.Add(e)
 }
 
-// Ready is a readiness check. It passes as soon as any replica holds the Lease, so that a standby does not block a rolling update.
+// Ready is a readiness check. It passes as soon as any replica holds the Lease, so that a standby
+// does not block a rolling update.
 func (e *Elector) Ready(*http.Request) error {
 	if e.leader.Load() == nil {
 		return errors.New("there is no leader yet")
@@ -124,8 +131,9 @@ func (e *Elector) Start(ctx context.Context) error {
 	return nil
 }
 
-// awaitPermission waits until RBAC permits the Lease, and returns false if ctx ends first. MetalLB's roles do not permit Leases. With
-// these roles, the replica assumes that it is alone, and leads while it waits.
+// awaitPermission waits until RBAC permits the Lease, and returns false if ctx ends first.
+// MetalLB's roles do not permit Leases. With these roles, the replica assumes that it is alone, and
+// leads while it waits.
 func (e *Elector) awaitPermission(ctx context.Context) bool {
 	alone, stop := context.WithCancel(ctx)
 	var leading sync.WaitGroup
@@ -144,7 +152,8 @@ func (e *Elector) awaitPermission(ctx context.Context) bool {
 	})
 }
 
-// campaign waits for the lease, leads until the lease is lost or ctx ends, and releases the lease when all parts have stopped.
+// campaign waits for the lease, leads until the lease is lost or ctx ends, and releases the lease
+// when all parts have stopped.
 func (e *Elector) campaign(ctx context.Context) error {
 	l := e.newLock()
 	stopped := make(chan struct{})

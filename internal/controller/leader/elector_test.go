@@ -206,7 +206,8 @@ func TestTheLeaderKeepsTheLeaseWhenEachWriteTakesTwoSeconds(t *testing.T) {
 	}
 }
 
-// While writes are slow, the leader extends the lease duration. When writes are fast again, the duration returns to its default.
+// While writes are slow, the leader extends the lease duration. When writes are fast again, the
+// duration returns to its default.
 func TestTheLeaseIsShortAgainWhenWritesAreFastAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -331,7 +332,8 @@ type partFunc func(context.Context) error
 
 func (f partFunc) Start(ctx context.Context) error { return f(ctx) }
 
-// Two controllers must never assign addresses at the same time, even if Herald's chart was installed in addition to MetalLB's manifest.
+// Two controllers must never assign addresses at the same time, even if Herald's chart was
+// installed in addition to MetalLB's manifest.
 func TestALeaderWaitsForAWorkingMetalLBController(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

@@ -10,13 +10,15 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 )
 
-// ErrNotLeading is the error that a write returns if the replica does not hold the lease, or has not renewed it in time. If the replica still
-// leads, a retry succeeds after the next renewal. The error is an API conflict (409), because another replica may have written meanwhile.
+// ErrNotLeading is the error that a write returns if the replica does not hold the lease, or has
+// not renewed it in time. If the replica still leads, a retry succeeds after the next renewal. The
+// error is an API conflict (409), because another replica may have written meanwhile.
 var ErrNotLeading error = apierrors.NewConflict(coordinationv1.Resource("leases"), LeaseName, errors.New("not written: this replica does not hold the leader's Lease"))
 
-// fence lets writes to the API server pass only while this replica holds the lease. The check is in the HTTP transport,
-// immediately before the request is sent. An earlier check is not enough: a process can freeze at any point, for example in a paused virtual
-// machine, and resume while another replica leads. The zero fence is closed.
+// fence lets writes to the API server pass only while this replica holds the lease. The check is in
+// the HTTP transport, immediately before the request is sent. An earlier check is not enough: a
+// process can freeze at any point, for example in a paused virtual machine, and resume while
+// another replica leads. The zero fence is closed.
 type fence struct{ until, used atomic.Pointer[time.Time] }
 
 func (f *fence) openUntil(end time.Time) { f.until.Store(&end) }
@@ -35,7 +37,8 @@ func (f *fence) closeBy(end time.Time) {
 	}
 }
 
-// isOpen checks the deadline against two clocks, because the wall clock can be set back, and the monotonic clock stops while a machine is suspended.
+// isOpen checks the deadline against two clocks, because the wall clock can be set back, and the
+// monotonic clock stops while a machine is suspended.
 func (f *fence) isOpen() bool {
 	until, now := f.until.Load(), time.Now()
 	return until != nil && now.Before(*until) && now.Round(0).Before(until.Round(0))

@@ -17,20 +17,24 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// labelElection marks the controller pods that use leader election: they write only while they hold the Lease.
+// labelElection marks the controller pods that use leader election: they write only while they hold
+// the Lease.
 const labelElection = "herald-lb.io/leader-election"
 
 const (
 	legacyRecheck = 500 * time.Millisecond
-	// legacyInterval is the pause between two checks while no MetalLB controller runs, if pods cannot be watched.
+	// legacyInterval is the pause between two checks while no MetalLB controller runs, if pods
+	// cannot be watched.
 	legacyInterval = 10 * time.Second
-	// legacyTimeout limits the wait for a MetalLB pod that is not ready. If the pod's node has died, the pod stays in the API until the node is deleted.
+	// legacyTimeout limits the wait for a MetalLB pod that is not ready. If the pod's node has
+	// died, the pod stays in the API until the node is deleted.
 	legacyTimeout = time.Minute
 )
 
-// awaitLegacyControllers returns when no pod of MetalLB's own controller runs in the namespace. MetalLB's controller assigns
-// addresses without a lease. During a migration, the rolling update deletes MetalLB's pod only after this replica is ready. So this replica must be
-// ready while it waits here. If MetalLB's pod belongs to another Deployment, somebody has to delete that Deployment.
+// awaitLegacyControllers returns when no pod of MetalLB's own controller runs in the namespace.
+// MetalLB's controller assigns addresses without a lease. During a migration, the rolling update
+// deletes MetalLB's pod only after this replica is ready. So this replica must be ready while it
+// waits here. If MetalLB's pod belongs to another Deployment, somebody has to delete that Deployment.
 func (e *Elector) awaitLegacyControllers(ctx context.Context) {
 	reported := false
 	lastReady := time.Now()
@@ -52,8 +56,8 @@ func (e *Elector) awaitLegacyControllers(ctx context.Context) {
 	}
 }
 
-// awaitLegacyStart returns when a pod of MetalLB's own controller is ready, or when ctx ends. Such a pod appears, for example, if
-// somebody applies MetalLB's manifest in addition to Herald's chart.
+// awaitLegacyStart returns when a pod of MetalLB's own controller is ready, or when ctx ends. Such
+// a pod appears, for example, if somebody applies MetalLB's manifest in addition to Herald's chart.
 func (e *Elector) awaitLegacyStart(ctx context.Context) {
 	if !wake.Pause(ctx, legacyInterval) {
 		return
@@ -104,8 +108,8 @@ func isReady(p *corev1.Pod) bool {
 	})
 }
 
-// LegacyController returns the name of a running MetalLB controller pod, or "". It ignores pods that are being deleted. The identity argument is
-// the name of the caller's own pod.
+// LegacyController returns the name of a running MetalLB controller pod, or "". It ignores pods
+// that are being deleted. The identity argument is the name of the caller's own pod.
 func LegacyController(ctx context.Context, reader client.Reader, namespace, identity string) (string, error) {
 	p, err := findLegacyController(ctx, reader, namespace, identity)
 	if p == nil {
@@ -123,8 +127,9 @@ func findLegacyController(ctx context.Context, reader client.Reader, namespace, 
 	return legacyController(pods.Items, identity), nil
 }
 
-// legacyController returns a running pod of MetalLB's controller, or nil. Such a pod has MetalLB's environment variables, but lacks the label
-// labelElection. If this replica's pod also lacks the label, Herald's pods look like MetalLB's, and the result is nil.
+// legacyController returns a running pod of MetalLB's controller, or nil. Such a pod has MetalLB's
+// environment variables, but lacks the label labelElection. If this replica's pod also lacks the
+// label, Herald's pods look like MetalLB's, and the result is nil.
 func legacyController(pods []corev1.Pod, self string) *corev1.Pod {
 	var found *corev1.Pod
 	labelled := false

@@ -12,23 +12,27 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// A leader that has written nothing for restAfter makes both its lease and the pause between two renewals restTime longer.
+// A leader that has written nothing for restAfter makes both its lease and the pause between two
+// renewals restTime longer.
 const restAfter, restTime = 5 * time.Second, 2 * time.Second
 
-// errNewTerm means that a renewal failed because another replica has been the leader since the last renewal.
+// errNewTerm means that a renewal failed because another replica has been the leader since the last
+// renewal.
 var errNewTerm = errors.New("another replica took the Lease after this replica last renewed it")
 
-// lock wraps the Lease that client-go's elector takes and renews. Each successful write opens the fence. A lock is used for
-// one attempt to lead.
+// lock wraps the Lease that client-go's elector takes and renews. Each successful write opens the
+// fence. A lock is used for one attempt to lead.
 type lock struct {
 	*resourcelock.LeaseLock
 	elector *Elector
-	// held is true after this lock has taken the lease. transitions is the Lease's count of leader changes at that time.
+	// held is true after this lock has taken the lease. transitions is the Lease's count of leader
+	// changes at that time.
 	held        bool
 	transitions int
 }
 
-// Get reads the Lease. While another replica holds it, Get waits, so that a standby does not poll. An expired Lease has no holder in the result.
+// Get reads the Lease. While another replica holds it, Get waits, so that a standby does not poll.
+// An expired Lease has no holder in the result.
 func (l *lock) Get(ctx context.Context) (*record, []byte, error) {
 	var expired *record
 	for {
@@ -76,9 +80,10 @@ func (l *lock) update(ctx context.Context, r record) error {
 	return err
 }
 
-// store writes the election record, which tells the other replicas how long to wait before a takeover. If the API server is slow,
-// a renewal may be late by twice the duration of a write. The leader therefore extends the lease by that time. A leader at rest also
-// extends it by the time for which store then delays the next renewal.
+// store writes the election record, which tells the other replicas how long to wait before a
+// takeover. If the API server is slow, a renewal may be late by twice the duration of a write. The
+// leader therefore extends the lease by that time. A leader at rest also extends it by the time for
+// which store then delays the next renewal.
 func (l *lock) store(ctx context.Context, r record, write func(context.Context, record) error) error {
 	deadline := l.elector.options.Terms.RenewDeadline
 	var rest time.Duration
@@ -90,10 +95,12 @@ func (l *lock) store(ctx context.Context, r record, write func(context.Context, 
 	ctx, cancel := context.WithTimeout(ctx, deadline)
 	defer cancel()
 	begin := time.Now()
-	// The other replicas count the lease duration from the moment they see the record. This replica counts from before the write, so its lease ends first.
+	// The other replicas count the lease duration from the moment they see the record. This replica
+	// counts from before the write, so its lease ends first.
 	end := begin.Add(deadline + extension)
-	// The new lease may end earlier than the previous lease, and the API server may store the new record even if the response is lost.
-	// So move the fence's deadline to that earlier end before the write.
+	// The new lease may end earlier than the previous lease, and the API server may store the new
+	// record even if the response is lost. So move the fence's deadline to that earlier end before
+	// the write.
 	l.elector.fence.closeBy(end)
 	err := write(ctx, r)
 	l.elector.latency = time.Since(begin)
@@ -108,9 +115,10 @@ func (l *lock) store(ctx context.Context, r record, write func(context.Context, 
 	return err
 }
 
-// release releases the lease, so that another replica can take it immediately. The API server may still store a cancelled renewal a
-// moment later, so release retries after a conflict.
-// This method does not use client-go's release function, which would end the lease even if another replica has taken it in the meantime.
+// release releases the lease, so that another replica can take it immediately. The API server may
+// still store a cancelled renewal a moment later, so release retries after a conflict. This method
+// does not use client-go's release function, which would end the lease even if another replica has
+// taken it in the meantime.
 func (l *lock) release(ctx context.Context) error {
 	l.elector.fence.close()
 	return retry.RetryOnConflict(retry.DefaultRetry, func() error {

@@ -41,7 +41,8 @@ func TestOnlyRenewalsThatAreStoredKeepTheFenceOpen(t *testing.T) {
 	})
 }
 
-// Slow writes have extended the lease. The next renewal stores a shorter lease, but its response is lost.
+// Slow writes have extended the lease. The next renewal stores a shorter lease, but its response is
+// lost.
 func TestARenewalWhoseAnswerIsLostCanShortenTheLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -62,7 +63,8 @@ func TestARenewalWhoseAnswerIsLostCanShortenTheLease(t *testing.T) {
 	})
 }
 
-// While the leader is frozen, another replica takes the Lease and releases it. The old leader must not continue with its stale state.
+// While the leader is frozen, another replica takes the Lease and releases it. The old leader must
+// not continue with its stale state.
 func TestRenewalFailsIfAnotherReplicaLedInBetween(t *testing.T) {
 	c := newCluster(t)
 	first, second := c.replica("first").newLock(), c.replica("second").newLock()

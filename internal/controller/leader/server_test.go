@@ -24,7 +24,8 @@ import (
 
 // server is an in-memory API server that stores one Lease.
 type server struct {
-	// delay is how long a write takes. The server stores the write after the delay, or before the delay if storeFirst is set.
+	// delay is how long a write takes. The server stores the write after the delay, or before the
+	// delay if storeFirst is set.
 	delay      atomic.Int64
 	storeFirst bool
 

@@ -12,14 +12,16 @@ import (
 
 type record = resourcelock.LeaderElectionRecord
 
-// awaitTurn waits while another replica renews the lease. It returns the last record if that has expired, and otherwise nil: the lease has
-// another holder, or none. The result may be out of date, so the caller has to compare it with the stored record.
+// awaitTurn waits while another replica renews the lease. It returns the last record if that has
+// expired, and otherwise nil: the lease has another holder, or none. The result may be out of date,
+// so the caller has to compare it with the stored record.
 func (e *Elector) awaitTurn(ctx context.Context, last *record) (expired *record) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	seen := time.Now()
 	var events <-chan watch.Event
-	// The request has no resource version, so the first event shows the current state. Without a watch, only the timer is left.
+	// The request has no resource version, so the first event shows the current state. Without a
+	// watch, only the timer is left.
 	opening := time.AfterFunc(lengthOf(last), cancel)
 	if w, err := e.leases.Leases(e.options.Namespace).Watch(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + LeaseName}); err == nil {
 		defer w.Stop()

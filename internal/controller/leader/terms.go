@@ -11,7 +11,8 @@ import (
 
 // Terms are the timing settings of the lease. They mean the same as in client-go's leaderelection.
 type Terms struct {
-	// Duration is how long the other replicas wait after the last renewal before one of them takes over.
+	// Duration is how long the other replicas wait after the last renewal before one of them takes
+	// over.
 	Duration time.Duration
 	// RenewDeadline is how long the leader tries to renew the lease before it stops leading.
 	RenewDeadline time.Duration
@@ -19,8 +20,9 @@ type Terms struct {
 	RetryPeriod time.Duration
 }
 
-// Register adds the lease flags to fs. If the leader is killed, another replica takes over Duration after the last renewal, or restTime later if
-// the leader was at rest: with the defaults, after 2.5 to 5 s. One renewal may take as long as RenewDeadline, here 2.5 s.
+// Register adds the lease flags to fs. If the leader is killed, another replica takes over Duration
+// after the last renewal, or restTime later if the leader was at rest: with the defaults, after 2.5
+// to 5 s. One renewal may take as long as RenewDeadline, here 2.5 s.
 func (t *Terms) Register(fs *flag.FlagSet) {
 	fs.DurationVar(&t.Duration, "lease-duration", 3*time.Second, "another replica takes over if the leader does not renew its Lease for this time, or 2s longer if the leader had nothing to do; whole seconds")
 	fs.DurationVar(&t.RenewDeadline, "lease-renew-deadline", 2500*time.Millisecond, "the leader stops if it cannot renew its Lease for this time; must be longer than one write to the API server")

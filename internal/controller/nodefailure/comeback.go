@@ -9,13 +9,15 @@ import (
 	"github.com/herald-lb/herald/internal/report"
 )
 
-// reportTime limits the wait for a new report. That of an older speaker may equal the old one, and a speaker that kept running writes none.
+// reportTime limits the wait for a new report. That of an older speaker may equal the old one, and
+// a speaker that kept running writes none.
 const reportTime = 2 * time.Minute
 
 var unreported = ipam.Trouble{Text: "its speaker has not checked it since it came back", Slight: true, Unconfirmed: true}
 
-// comeback follows a node that was away. After a reboot, the kernel answers pings long before the node can forward, and the stored report still
-// says that all checks work. The zero value is a node whose report is current.
+// comeback follows a node that was away. After a reboot, the kernel answers pings long before the
+// node can forward, and the stored report still says that all checks work. The zero value is a node
+// whose report is current.
 type comeback struct {
 	// old is the report from before the absence. It is nil if the report is current.
 	old       *report.Node
@@ -24,7 +26,8 @@ type comeback struct {
 	limit time.Time
 }
 
-// observe records the state of the node. "sameBoot" means that other speakers know that the node has not rebooted.
+// observe records the state of the node. "sameBoot" means that other speakers know that the node
+// has not rebooted.
 func (c *comeback) observe(away, sameBoot bool, r report.Node, now time.Time) {
 	// The restarted speaker may finish its report before the others stop reporting the node.
 	isFromNextRun := c.old != nil && !c.waits() && !c.old.Started.Equal(r.Started)

@@ -51,7 +51,8 @@ type Options struct {
 type PodOptions struct {
 	Events  kube.Recorder
 	Metrics metrics.DeadPods
-	// These return an error unless an admission policy limits what this controller can do to the object.
+	// These return an error unless an admission policy limits what this controller can do to the
+	// object.
 	PodConfined   func(context.Context, *corev1.Pod) error
 	SliceConfined func(context.Context, *discoveryv1.EndpointSlice) error
 }
@@ -60,7 +61,8 @@ type PodOptions struct {
 type Detector struct {
 	options Options
 	health  *nodeHealth
-	// reports belongs to the goroutine of the loop. hasReports is true if one of them named a node at the last verdict for the lists.
+	// reports belongs to the goroutine of the loop. hasReports is true if one of them named a node
+	// at the last verdict for the lists.
 	reports    witnessReports
 	hasReports atomic.Bool
 	wanted     wake.Signal
@@ -68,11 +70,13 @@ type Detector struct {
 
 	mu          sync.Mutex
 	pods, lists consumer
-	// yield ends a read that only the lists wait for, so that the pods need not queue behind it. It may be nil.
+	// yield ends a read that only the lists wait for, so that the pods need not queue behind it. It
+	// may be nil.
 	yield func()
 }
 
-// consumer acts on verdicts, one at a time. It has its own goroutine, so that slow writes delay neither the other consumer nor the next verdict.
+// consumer acts on verdicts, one at a time. It has its own goroutine, so that slow writes delay
+// neither the other consumer nor the next verdict.
 type consumer struct {
 	// act returns the pause after which it needs another verdict, or 0.
 	act func(ctx context.Context, v deadpods.Verdict, now time.Time) time.Duration
@@ -97,16 +101,19 @@ func NewDetector(o Options) *Detector {
 	return d
 }
 
-// Observe takes a snapshot before that is published, so that [Detector.Troubles] knows every node of the latest snapshot.
+// Observe takes a snapshot before that is published, so that [Detector.Troubles] knows every node
+// of the latest snapshot.
 func (d *Detector) Observe(next *snapshot.Snapshot) { d.health.setSnapshot(next) }
 
-// Troubles returns the nodes that the Services of pools with nodeAddresses leave out. The caller must not change the map.
+// Troubles returns the nodes that the Services of pools with nodeAddresses leave out. The caller
+// must not change the map.
 func (d *Detector) Troubles() map[lb.NodeName]ipam.Trouble { return d.health.current().troubles }
 
 // Survey returns which nodes are dead, and how fit the others are.
 func (d *Detector) Survey() outlook.Survey { return d.health.current().survey }
 
-// Planner returns a planner that ranks the nodes as the speakers do. It is nil without a complete snapshot.
+// Planner returns a planner that ranks the nodes as the speakers do. It is nil without a complete
+// snapshot.
 func (d *Detector) Planner() *plan.Planner { return d.health.current().planner }
 
 // Now returns the time by which the survey counts. Do not call it before the first snapshot.
@@ -127,7 +134,8 @@ func (d *Detector) FindingMetrics() map[string]int {
 	return counts
 }
 
-// OnTroubles adds a function that is called when the troubles or the survey have changed. It must not block. Call OnTroubles before Start.
+// OnTroubles adds a function that is called when the troubles or the survey have changed. It must
+// not block. Call OnTroubles before Start.
 func (d *Detector) OnTroubles(changed func()) {
 	d.health.subscribers = append(d.health.subscribers, changed)
 }
@@ -181,7 +189,8 @@ func (d *Detector) admitPods(ctx context.Context) {
 	}
 }
 
-// stateChanged only wakes the loop. If this replica was cut off, the informer replays reports that are over.
+// stateChanged only wakes the loop. If this replica was cut off, the informer replays reports that
+// are over.
 func (d *Detector) stateChanged(before, after client.Object) {
 	if !slices.Equal(silencesOf(before), silencesOf(after)) {
 		d.request(&d.pods, &d.lists)
@@ -195,7 +204,8 @@ func silencesOf(o client.Object) []lb.Silence {
 	return nil
 }
 
-// recheck gets the lists a new verdict, because time has passed or a node has changed. Without reports, the verdict is empty anyway.
+// recheck gets the lists a new verdict, because time has passed or a node has changed. Without
+// reports, the verdict is empty anyway.
 func (d *Detector) recheck() {
 	if d.hasReports.Load() {
 		d.request(&d.lists)
@@ -217,7 +227,8 @@ func (d *Detector) request(consumers ...*consumer) {
 
 func (c *consumer) isDue() bool { return c.wants && c.idle }
 
-// round judges once, and starts the consumers that are due. Each attempt has a new verdict, so nobody writes on an old one.
+// round judges once, and starts the consumers that are due. Each attempt has a new verdict, so
+// nobody writes on an old one.
 func (d *Detector) round(ctx context.Context, now time.Time) {
 	ctx = access.Urgently(ctx)
 	deadline := time.Now().Add(actionTimeout)

@@ -15,10 +15,12 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// The conditions of an endpoint before and after Herald marks it. The admission policy in config/deadpods names them, too.
+// The conditions of an endpoint before and after Herald marks it. The admission policy in
+// config/deadpods names them, too.
 //
-// A missing condition "terminating" means false, but the EndpointSlice controller always writes it. So the mark shows who made it, and it lasts
-// only until that controller looks at the slice, which it does a second after each write of somebody else.
+// A missing condition "terminating" means false, but the EndpointSlice controller always writes it.
+// So the mark shows who made it, and it lasts only until that controller looks at the slice, which
+// it does a second after each write of somebody else.
 var (
 	readyEndpoint  = discoveryv1.EndpointConditions{Ready: new(true), Serving: new(true), Terminating: new(false)}
 	markedEndpoint = discoveryv1.EndpointConditions{Ready: new(false), Serving: new(false)}
@@ -31,8 +33,9 @@ type sliceChange struct {
 	conditions discoveryv1.EndpointConditions
 }
 
-// endpointsToMark returns the changes that take the marked pods out of Herald's Services. The EndpointSlice controller would do the same.
-// "all" are the slices of a namespace, and "known" is the result of [servicesIn].
+// endpointsToMark returns the changes that take the marked pods out of Herald's Services. The
+// EndpointSlice controller would do the same. "all" are the slices of a namespace, and "known" is
+// the result of [servicesIn].
 func endpointsToMark(all []discoveryv1.EndpointSlice, known map[string]deadpods.Service, pods []*corev1.Pod, suspected []lb.NodeName) (changes []sliceChange) {
 	services := map[serviceFamily]deadpods.Service{}
 	for i := range all {
@@ -76,7 +79,8 @@ func hasWaitingMarks(all []discoveryv1.EndpointSlice, pods []*corev1.Pod) bool {
 	return false
 }
 
-// endpointsOf returns the positions of the endpoints that have the given conditions, and lead to a pod that passes a test.
+// endpointsOf returns the positions of the endpoints that have the given conditions, and lead to a
+// pod that passes a test.
 func endpointsOf(slice *discoveryv1.EndpointSlice, conditions discoveryv1.EndpointConditions, pods []*corev1.Pod, test func(*corev1.Pod) bool) (positions []int) {
 	if slice.Labels[discoveryv1.LabelManagedBy] != kube.SliceController {
 		return nil

@@ -19,18 +19,21 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// slicePasses limits how often one attempt reads the slices. A conflict is usual, and a pause after it could miss a batch of kube-proxy.
+// slicePasses limits how often one attempt reads the slices. A conflict is usual, and a pause after
+// it could miss a batch of kube-proxy.
 const slicePasses = 3
 
-// deadEndpoints copies the marks of pods into the EndpointSlices. That is the job of the EndpointSlice controller, but it writes only 20 slices
-// a second, and it is away for 15 s if its leader has died. The pods always change first, so that controller finds nothing to undo.
+// deadEndpoints copies the marks of pods into the EndpointSlices. That is the job of the
+// EndpointSlice controller, but it writes only 20 slices a second, and it is away for 15 s if its
+// leader has died. The pods always change first, so that controller finds nothing to undo.
 type deadEndpoints struct {
 	logger log.Logger
 	// api can write while this replica does not lead.
 	api   client.Client
 	cache client.Reader
 	class string
-	// confined returns an error unless the admission policy limits what this controller can do to a slice.
+	// confined returns an error unless the admission policy limits what this controller can do to a
+	// slice.
 	confined func(context.Context, *discoveryv1.EndpointSlice) error
 }
 
@@ -41,7 +44,8 @@ type namespaceView struct {
 	pods     []*corev1.Pod
 }
 
-// takeOut marks the endpoints of the marked pods on a node. "written" are the pods that this replica has just changed.
+// takeOut marks the endpoints of the marked pods on a node. "written" are the pods that this
+// replica has just changed.
 func (d *deadEndpoints) takeOut(ctx context.Context, node lb.NodeName, written []*corev1.Pod, suspected []lb.NodeName) error {
 	count, err := d.change(ctx, node, written, func(n namespaceView) []sliceChange {
 		return endpointsToMark(n.slices, n.services, n.pods, suspected)
@@ -52,7 +56,8 @@ func (d *deadEndpoints) takeOut(ctx context.Context, node lb.NodeName, written [
 	return err
 }
 
-// putBack undoes takeOut for the pods that are ready again. It reports whether other endpoints still have the mark.
+// putBack undoes takeOut for the pods that are ready again. It reports whether other endpoints
+// still have the mark.
 func (d *deadEndpoints) putBack(ctx context.Context, node lb.NodeName, written []*corev1.Pod) (waiting bool, err error) {
 	count, err := d.change(ctx, node, written, func(n namespaceView) []sliceChange {
 		waiting = waiting || hasWaitingMarks(n.slices, n.pods)
@@ -64,7 +69,8 @@ func (d *deadEndpoints) putBack(ctx context.Context, node lb.NodeName, written [
 	return waiting, err
 }
 
-// change writes what "plan" returns for each namespace, and counts the changed endpoints. Without the permission, it does nothing.
+// change writes what "plan" returns for each namespace, and counts the changed endpoints. Without
+// the permission, it does nothing.
 func (d *deadEndpoints) change(ctx context.Context, node lb.NodeName, written []*corev1.Pod, plan func(namespaceView) []sliceChange) (count int, err error) {
 	pods, err := podsOn(ctx, d.api, node)
 	if err != nil {

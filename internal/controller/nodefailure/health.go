@@ -19,10 +19,12 @@ import (
 
 var silent = ipam.Trouble{Text: "does not answer the other nodes", Silent: true}
 
-// nodeHealth knows which nodes are dead, how fit the others are, and which ones the Services of pools with nodeAddresses leave out. It goes by the
-// last snapshot and the last verdict. Each replica keeps it up to date, so that a new leader goes on from there.
+// nodeHealth knows which nodes are dead, how fit the others are, and which ones the Services of
+// pools with nodeAddresses leave out. It goes by the last snapshot and the last verdict. Each
+// replica keeps it up to date, so that a new leader goes on from there.
 type nodeHealth struct {
-	// recheck asks for a new verdict. The subscribers are called when the assessment has changed. None of them may block.
+	// recheck asks for a new verdict. The subscribers are called when the assessment has changed.
+	// None of them may block.
 	recheck     func()
 	subscribers []func()
 	published   atomic.Pointer[assessment]
@@ -34,7 +36,8 @@ type nodeHealth struct {
 	observer  outlook.Observer
 	// origin is the time 0 of the observer.
 	origin time.Time
-	// rosterComplete is the time by which each speaker has reported that was restarting when this replica began.
+	// rosterComplete is the time by which each speaker has reported that was restarting when this
+	// replica began.
 	rosterComplete time.Time
 	// timer ends when the health of a node may have changed by itself.
 	timer *time.Timer
@@ -118,7 +121,8 @@ func (h *nodeHealth) assess(s *snapshot.Snapshot) {
 	}
 }
 
-// observe updates the absences. It returns the nodes with trouble, and the times at which that may change by itself.
+// observe updates the absences. It returns the nodes with trouble, and the times at which that may
+// change by itself.
 func (h *nodeHealth) observe(s *snapshot.Snapshot, now time.Time) (troubles map[lb.NodeName]ipam.Trouble, deadlines []time.Time) {
 	if h.rosterComplete.IsZero() {
 		h.rosterComplete = now.Add(snapshot.HostLife)
@@ -160,7 +164,8 @@ func (h *nodeHealth) observe(s *snapshot.Snapshot, now time.Time) (troubles map[
 	return troubles, deadlines
 }
 
-// survey returns what the reports and the absences show, and the times at which that may change by itself.
+// survey returns what the reports and the absences show, and the times at which that may change by
+// itself.
 func (h *nodeHealth) survey(s *snapshot.Snapshot, now time.Time) (survey outlook.Survey, deadlines []time.Time) {
 	if h.origin.IsZero() {
 		h.origin = now.Add(-time.Second) // the time 0 stands for "never"

@@ -15,26 +15,30 @@ import (
 )
 
 const (
-	// markPause is the shortest time between two removals on one node. Speakers wait longer after a false alarm, but their reports could be forged.
+	// markPause is the shortest time between two removals on one node. Speakers wait longer after a
+	// false alarm, but their reports could be forged.
 	markPause = 2 * time.Second
-	// kubernetesFirst is how long the slices are left to the EndpointSlice controller. It needs less for a few Services, and it records a warning
-	// on a Service if it loses a race for the slice.
+	// kubernetesFirst is how long the slices are left to the EndpointSlice controller. It needs
+	// less for a few Services, and it records a warning on a Service if it loses a race for the slice.
 	kubernetesFirst = 50 * time.Millisecond
 	// markCheck is the time between two looks at endpoints that have Herald's mark.
 	markCheck = 2 * time.Second
 )
 
-// marker is the consumer for pods and their endpoints. It acts once on each new verdict about a node, and never insists: if a kubelet makes its
-// pod ready again, that pod stays ready, and its endpoints follow.
+// marker is the consumer for pods and their endpoints. It acts once on each new verdict about a
+// node, and never insists: if a kubelet makes its pod ready again, that pod stays ready, and its
+// endpoints follow.
 type marker struct {
 	logger    log.Logger
 	pods      *deadPods
 	endpoints *deadEndpoints
-	// lost and back hold the progress for each node of the last verdict. "marked" holds the time of the last removal on a node.
+	// lost and back hold the progress for each node of the last verdict. "marked" holds the time of
+	// the last removal on a node.
 	lost   map[lb.NodeName]*removalProgress
 	back   map[lb.NodeName]*attempts
 	marked map[lb.NodeName]time.Time
-	// watched holds the nodes whose endpoints may have Herald's mark. The EndpointSlice controller ends that when it looks at the slices.
+	// watched holds the nodes whose endpoints may have Herald's mark. The EndpointSlice controller
+	// ends that when it looks at the slices.
 	watched map[lb.NodeName]markWatch
 }
 
@@ -58,7 +62,8 @@ func newMarker(l log.Logger, pods *deadPods, endpoints *deadEndpoints) *marker {
 	return &marker{logger: l, pods: pods, endpoints: endpoints, marked: map[lb.NodeName]time.Time{}, watched: map[lb.NodeName]markWatch{}}
 }
 
-// act carries out a verdict. It returns the pause before the next attempt, or 0 if nothing is left to do.
+// act carries out a verdict. It returns the pause before the next attempt, or 0 if nothing is left
+// to do.
 func (m *marker) act(ctx context.Context, v deadpods.Verdict, now time.Time) time.Duration {
 	afterTakeOut := m.takeOut(ctx, v, now)
 	afterPutBack := m.putBack(ctx, v.Back, now)
@@ -96,7 +101,8 @@ func (m *marker) takeOut(ctx context.Context, v deadpods.Verdict, now time.Time)
 	return pause
 }
 
-// takeOutOf marks the pods of one node, and then their endpoints. Each has its own attempts, so that a refused slice marks no pod again.
+// takeOutOf marks the pods of one node, and then their endpoints. Each has its own attempts, so
+// that a refused slice marks no pod again.
 func (m *marker) takeOutOf(ctx context.Context, loss deadpods.Loss, p *removalProgress, suspected []lb.NodeName, now time.Time) (pause time.Duration) {
 	var done removal
 	if !p.pods.over {
@@ -136,7 +142,8 @@ func (m *marker) putBack(ctx context.Context, nodes []lb.NodeName, now time.Time
 	return pause
 }
 
-// checkMarks puts back the endpoints of pods that are ready again, whoever has made them so. It goes on for as long as a mark is left.
+// checkMarks puts back the endpoints of pods that are ready again, whoever has made them so. It
+// goes on for as long as a mark is left.
 func (m *marker) checkMarks(ctx context.Context, now time.Time) (pause time.Duration) {
 	for node, watch := range m.watched {
 		if now.Before(watch.due) {

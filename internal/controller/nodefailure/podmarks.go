@@ -12,7 +12,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// markReason is the reason of the condition Ready of a pod that Herald has taken out. The admission policy in config/deadpods names it, too.
+// markReason is the reason of the condition Ready of a pod that Herald has taken out. The admission
+// policy in config/deadpods names it, too.
 const markReason = "HeraldNodeSilent"
 
 // getsConnections reports whether a pod is ready, and does not terminate.
@@ -33,8 +34,9 @@ func isTakenOut(pod *corev1.Pod) bool {
 	return ready.Status == corev1.ConditionFalse && ready.Reason == markReason && podCondition(pod, corev1.ContainersReady).Status == corev1.ConditionTrue
 }
 
-// takePodOut sets the condition Ready of a pod to false, as Kubernetes' node controller does. A kubelet that runs corrects that by itself.
-// The write fails with a conflict if the pod has changed since it was read. Otherwise, the pod gets its new version.
+// takePodOut sets the condition Ready of a pod to false, as Kubernetes' node controller does. A
+// kubelet that runs corrects that by itself. The write fails with a conflict if the pod has changed
+// since it was read. Otherwise, the pod gets its new version.
 func takePodOut(ctx context.Context, c client.Client, pod *corev1.Pod, message string) error {
 	return setReady(ctx, c, pod, corev1.ConditionFalse, markReason, message)
 }

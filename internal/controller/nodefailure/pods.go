@@ -25,11 +25,12 @@ import (
 	"github.com/herald-lb/herald/internal/report/event"
 )
 
-// concurrentRequests limits the requests for pods or slices that are under way. With fewer, the last pod waits behind the writes
-// with which Kubernetes reacts to the first ones.
+// concurrentRequests limits the requests for pods or slices that are under way. With fewer, the
+// last pod waits behind the writes with which Kubernetes reacts to the first ones.
 const concurrentRequests = 64
 
-// deadPods takes the pods of a node out of Services, and puts them back. If two replicas do that at once, only one write to each pod succeeds.
+// deadPods takes the pods of a node out of Services, and puts them back. If two replicas do that at
+// once, only one write to each pod succeeds.
 type deadPods struct {
 	logger log.Logger
 	// api can write while this replica does not lead.
@@ -38,7 +39,8 @@ type deadPods struct {
 	events  kube.Recorder
 	metrics metrics.DeadPods
 	class   string
-	// confined returns an error unless the admission policy limits what this controller can do to a pod.
+	// confined returns an error unless the admission policy limits what this controller can do to a
+	// pod.
 	confined func(context.Context, *corev1.Pod) error
 }
 
@@ -55,14 +57,16 @@ func whyDead(loss deadpods.Loss) string {
 	return fmt.Sprintf("node %q does not answer %s", loss.Node, lb.JoinNames(loss.Witnesses))
 }
 
-// earlyTest is a test of the admission policy that runs beside the reads, before it is known which pods are chosen.
+// earlyTest is a test of the admission policy that runs beside the reads, before it is known which
+// pods are chosen.
 type earlyTest struct {
 	once sync.Once
 	// confinedIn is the namespace in which the policy has passed the test.
 	confinedIn string
 }
 
-// takeOut takes out the pods of a node that has been silent since the given time. The result is valid even after an error.
+// takeOut takes out the pods of a node that has been silent since the given time. The result is
+// valid even after an error.
 func (d *deadPods) takeOut(ctx context.Context, loss deadpods.Loss, since time.Time, suspected []lb.NodeName, replicas *share) (removal, error) {
 	pods, err := podsOn(ctx, d.api, loss.Node)
 	if err != nil {
@@ -80,7 +84,8 @@ func (d *deadPods) takeOut(ctx context.Context, loss deadpods.Loss, since time.T
 			return removal{}, err
 		}
 	}
-	// Pods of the same Service are written together, so that Kubernetes updates its EndpointSlices only once.
+	// Pods of the same Service are written together, so that Kubernetes updates its EndpointSlices
+	// only once.
 	serviceOf := func(p corev1.Pod) lb.ServiceKey { return slices.MinFunc(chosen[string(p.UID)], lb.ServiceKey.Compare) }
 	slices.SortFunc(pods, func(a, b corev1.Pod) int {
 		return cmp.Or(serviceOf(a).Compare(serviceOf(b)), cmp.Compare(a.Name, b.Name))
@@ -125,7 +130,8 @@ func (d *deadPods) recordEvents(ctx context.Context, r removal) {
 	}
 }
 
-// choose returns the pods to take out, as [deadpods.Choose] does. If a namespace cannot be read, it returns the pods of the others, and the error.
+// choose returns the pods to take out, as [deadpods.Choose] does. If a namespace cannot be read, it
+// returns the pods of the others, and the error.
 func (d *deadPods) choose(ctx context.Context, node lb.NodeName, pods []corev1.Pod, suspected []lb.NodeName, test *earlyTest) (map[string][]lb.ServiceKey, error) {
 	var stored corev1.Node
 	if err := d.cache.Get(ctx, client.ObjectKey{Name: string(node)}, &stored); err != nil {
@@ -154,7 +160,8 @@ func (d *deadPods) choose(ctx context.Context, node lb.NodeName, pods []corev1.P
 	return chosen, err
 }
 
-// chooseIn does the work of choose in one namespace. Its requests run at the same time, because clients wait.
+// chooseIn does the work of choose in one namespace. Its requests run at the same time, because
+// clients wait.
 func (d *deadPods) chooseIn(
 	ctx context.Context, namespace string, pods []*corev1.Pod, cordoned bool, suspected []lb.NodeName, test *earlyTest,
 ) (map[string][]lb.ServiceKey, error) {
@@ -186,8 +193,8 @@ func (d *deadPods) chooseIn(
 	return deadpods.Choose(candidates, services, suspected), err
 }
 
-// putBack undoes takeOut, and returns the pods that it has changed. The pods themselves say which of them were taken out,
-// so that also works after a restart.
+// putBack undoes takeOut, and returns the pods that it has changed. The pods themselves say which
+// of them were taken out, so that also works after a restart.
 func (d *deadPods) putBack(ctx context.Context, node lb.NodeName) ([]*corev1.Pod, error) {
 	pods, err := podsOn(ctx, d.api, node)
 	pods = slices.DeleteFunc(pods, func(p corev1.Pod) bool { return !isTakenOut(&p) })

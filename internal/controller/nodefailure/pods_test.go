@@ -32,7 +32,8 @@ import (
 	"github.com/herald-lb/herald/internal/report/event"
 )
 
-// threeNodes has a Service with one pod on each of the nodes a, b and c. Each pod has the name of its node.
+// threeNodes has a Service with one pod on each of the nodes a, b and c. Each pod has the name of
+// its node.
 type threeNodes struct {
 	*Detector
 	t      *testing.T

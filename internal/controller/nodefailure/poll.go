@@ -11,8 +11,9 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// An API server that falls silent has probably died with its node, so reports are about to arrive. Just then, the informer can be blind for seconds:
-// if its watch does not resume on the next API server, client-go pauses and lists again.
+// An API server that falls silent has probably died with its node, so reports are about to arrive.
+// Just then, the informer can be blind for seconds: if its watch does not resume on the next API
+// server, client-go pauses and lists again.
 const (
 	pollPause = 100 * time.Millisecond
 	pollTime  = 4 * time.Second
@@ -33,7 +34,8 @@ func (d *Detector) pollAfterChanges(ctx context.Context) {
 	}
 }
 
-// poll wakes the loop whenever the reports change, as the informer does. So a false alarm costs only the reads.
+// poll wakes the loop whenever the reports change, as the informer does. So a false alarm costs
+// only the reads.
 func (d *Detector) poll(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(access.Urgently(ctx), pollTime)
 	defer cancel()

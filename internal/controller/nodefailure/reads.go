@@ -32,7 +32,8 @@ func podsOn(ctx context.Context, api client.Reader, node lb.NodeName) ([]corev1.
 	return pods.Items, nil
 }
 
-// servicesIn returns all Services of a namespace by name, without keys and endpoints. It returns nil if Herald handles none of them.
+// servicesIn returns all Services of a namespace by name, without keys and endpoints. It returns
+// nil if Herald handles none of them.
 func servicesIn(ctx context.Context, cache client.Reader, namespace, class string) (map[string]deadpods.Service, error) {
 	var services corev1.ServiceList
 	if err := cache.List(ctx, &services, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {

@@ -8,7 +8,8 @@ import (
 	"github.com/herald-lb/herald/internal/report"
 )
 
-// reportLife is how long an unchanged report counts. A speaker withdraws its report earlier, unless it has stopped.
+// reportLife is how long an unchanged report counts. A speaker withdraws its report earlier, unless
+// it has stopped.
 const reportLife = 70 * time.Second
 
 // witnessReports holds what each speaker says about silent nodes.

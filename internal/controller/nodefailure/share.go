@@ -8,15 +8,17 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 )
 
-// share keeps the replicas from sending the same writes, which would take the API server twice as long. All replicas begin with the same pods.
-// One that loses the race for the very first pod leaves the others to the winner, for as long as these become fewer.
+// share keeps the replicas from sending the same writes, which would take the API server twice as
+// long. All replicas begin with the same pods. One that loses the race for the very first pod
+// leaves the others to the winner, for as long as these become fewer.
 type share struct {
 	raced bool
 	// left is the number of pods that the last attempt has left to another replica.
 	left int
 }
 
-// write writes to the pods, or returns [errLater]. The race is for the pods before the position "first". It returns the pods that it has changed.
+// write writes to the pods, or returns [errLater]. The race is for the pods before the position
+// "first". It returns the pods that it has changed.
 func (s *share) write(pods []corev1.Pod, first int, write func(*corev1.Pod) error) ([]*corev1.Pod, error) {
 	if len(pods) < s.left {
 		s.left = len(pods)

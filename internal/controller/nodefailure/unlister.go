@@ -25,8 +25,9 @@ const (
 	listWriters = 8
 )
 
-// unlister is the consumer for the Services that list nodes. The leader writes those from the health of the nodes. The other replicas remove the
-// addresses of a dead node themselves, once, because the leader may be on that node. They only remove, and a leader would remove the same.
+// unlister is the consumer for the Services that list nodes. The leader writes those from the
+// health of the nodes. The other replicas remove the addresses of a dead node themselves, once,
+// because the leader may be on that node. They only remove, and a leader would remove the same.
 type unlister struct {
 	logger log.Logger
 	// api can write while this replica does not lead.
@@ -42,7 +43,8 @@ type unlister struct {
 	attempts attempts
 }
 
-// act carries out a verdict. It returns the pause before the next attempt, or 0 if nothing is left to do.
+// act carries out a verdict. It returns the pause before the next attempt, or 0 if nothing is left
+// to do.
 func (u *unlister) act(ctx context.Context, v deadpods.Verdict, now time.Time) time.Duration {
 	u.health.setVerdict(v)
 	dead := u.health.current().deadAddresses(v.Suspected)
@@ -87,7 +89,8 @@ func (u *unlister) remove(ctx context.Context, dead []netip.Addr) error {
 	return errors.Join(append(failed, ctx.Err())...)
 }
 
-// withoutDead removes the dead addresses from a list. Like the leader, it keeps them if their IP family has no other.
+// withoutDead removes the dead addresses from a list. Like the leader, it keeps them if their IP
+// family has no other.
 func withoutDead(listed, dead []netip.Addr) []netip.Addr {
 	return slices.DeleteFunc(slices.Clone(listed), func(a netip.Addr) bool {
 		replaces := func(other netip.Addr) bool { return other.Is4() == a.Is4() && !slices.Contains(dead, other) }
@@ -95,9 +98,11 @@ func withoutDead(listed, dead []netip.Addr) []netip.Addr {
 	})
 }
 
-// deadAddresses returns the addresses that only dead nodes have. It returns none unless a pool has nodeAddresses.
+// deadAddresses returns the addresses that only dead nodes have. It returns none unless a pool has
+// nodeAddresses.
 //
-// A node counts only while a speaker reports it. It may stay silent for longer, but a replica that was cut off has missed its return.
+// A node counts only while a speaker reports it. It may stay silent for longer, but a replica that
+// was cut off has missed its return.
 func (a assessment) deadAddresses(suspected []lb.NodeName) (dead []netip.Addr) {
 	if !a.cluster.UsesNodes() {
 		return nil

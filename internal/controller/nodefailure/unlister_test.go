@@ -29,10 +29,12 @@ import (
 // All nodes are behind one router, whose address stays.
 const allListed, withoutC = "203.0.113.1,192.0.2.1,192.0.2.2,192.0.2.3", "203.0.113.1,192.0.2.1,192.0.2.2"
 
-// replica runs a Detector for threeNodes, with a further Service "nodes" that lists them. It needs a synctest bubble.
+// replica runs a Detector for threeNodes, with a further Service "nodes" that lists them. It needs
+// a synctest bubble.
 type replica struct {
 	*threeNodes
-	// readTime is how long a list of the reports takes, and writeTime how long a write to a Service takes.
+	// readTime is how long a list of the reports takes, and writeTime how long a write to a Service
+	// takes.
 	readTime, writeTime atomic.Int64
 	reads, writes       atomic.Int32
 	cutOff, refuses     atomic.Bool

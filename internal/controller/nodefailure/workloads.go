@@ -20,8 +20,9 @@ import (
 // labelTemplateGeneration is the label of a DaemonSet's pod that names the version of its template.
 const labelTemplateGeneration = "pod-template-generation"
 
-// candidatesOf converts pods of one namespace and one node. It reads DaemonSets and PodDisruptionBudgets only if a pod needs that. The result
-// is valid even after an error: it assumes the worst of what could not be read.
+// candidatesOf converts pods of one namespace and one node. It reads DaemonSets and
+// PodDisruptionBudgets only if a pod needs that. The result is valid even after an error: it
+// assumes the worst of what could not be read.
 func candidatesOf(ctx context.Context, api client.Reader, namespace string, pods []*corev1.Pod, cordoned bool) ([]deadpods.Pod, error) {
 	var (
 		sets                appsv1.DaemonSetList
@@ -63,8 +64,9 @@ func ownerOf(pod *corev1.Pod) deadpods.Owner {
 	return deadpods.OtherOwner
 }
 
-// replaces reports whether a DaemonSet may be about to replace a pod. After a rollback, a pod of an earlier generation is up to date again. Only
-// the status shows that, and it does not count the revisions of misscheduled pods.
+// replaces reports whether a DaemonSet may be about to replace a pod. After a rollback, a pod of an
+// earlier generation is up to date again. Only the status shows that, and it does not count the
+// revisions of misscheduled pods.
 func replaces(set *appsv1.DaemonSet, pod *corev1.Pod) bool {
 	if !metav1.IsControlledBy(pod, set) || set.Spec.UpdateStrategy.Type == appsv1.OnDeleteDaemonSetStrategyType {
 		return false

@@ -27,8 +27,9 @@ import (
 // readInterval is how often the Role is read if it cannot be watched.
 const readInterval = 30 * time.Second
 
-// Keeper permits the speakers to read only the Secrets that BGPPeers refer to in passwordSecret. To do so, it writes the rules of a Role.
-// Herald's manifests contain this Role without rules. MetalLB's manifests lack the Role, and permit the speakers to read all Secrets.
+// Keeper permits the speakers to read only the Secrets that BGPPeers refer to in passwordSecret. To
+// do so, it writes the rules of a Role. Herald's manifests contain this Role without rules.
+// MetalLB's manifests lack the Role, and permit the speakers to read all Secrets.
 type Keeper struct {
 	logger  log.Logger
 	client  client.Client
@@ -40,15 +41,15 @@ type Keeper struct {
 	secrets atomic.Pointer[[]string] // nil until the BGPPeers are known
 }
 
-// NewKeeper returns a Keeper for a Role in Herald's namespace. It writes with the client c. It reads and watches with
-// the client api, which must not use a cache.
+// NewKeeper returns a Keeper for a Role in Herald's namespace. It writes with the client c. It
+// reads and watches with the client api, which must not use a cache.
 func NewKeeper(l log.Logger, c client.Client, api client.WithWatch, guard *status.Guard, namespace, name string) *Keeper {
 	key := types.NamespacedName{Namespace: namespace, Name: name}
 	return &Keeper{logger: l, client: c, api: api, guard: guard, key: key, role: access.Named(api, &rbacv1.RoleList{}, key), changed: wake.New()}
 }
 
-// SetPeers takes all BGPPeers of the namespace, and permits the speakers to read the Secrets that [config.PasswordSecrets] returns for these peers.
-// It does not wait for the API server.
+// SetPeers takes all BGPPeers of the namespace, and permits the speakers to read the Secrets that
+// [config.PasswordSecrets] returns for these peers. It does not wait for the API server.
 func (r *Keeper) SetPeers(peers []v1beta2.BGPPeer) {
 	secrets := config.PasswordSecrets(peers)
 	last := r.secrets.Swap(&secrets)
@@ -57,7 +58,8 @@ func (r *Keeper) SetPeers(peers []v1beta2.BGPPeer) {
 	}
 }
 
-// Start keeps the rules up to date until ctx ends, even if somebody else changes them. The leader elector calls Start again after an error.
+// Start keeps the rules up to date until ctx ends, even if somebody else changes them. The leader
+// elector calls Start again after an error.
 func (r *Keeper) Start(ctx context.Context) error {
 	if err := access.Recheck(ctx, readInterval, r.changed, r.writeOncePermitted, r.role); err != nil {
 		return fmt.Errorf("write Role %s: %w", r.key.Name, err)
@@ -65,7 +67,8 @@ func (r *Keeper) Start(ctx context.Context) error {
 	return nil
 }
 
-// writeOncePermitted writes the rules. It waits while the Role or the permission to write it is missing.
+// writeOncePermitted writes the rules. It waits while the Role or the permission to write it is
+// missing.
 func (r *Keeper) writeOncePermitted(ctx context.Context) (err error) {
 	access.Await(ctx, func(ctx context.Context) error {
 		err = r.write(ctx)
@@ -106,7 +109,8 @@ func (r *Keeper) write(ctx context.Context) error {
 	return err
 }
 
-// passwordRules returns no rule if there are no Secrets, because a rule without resourceNames would permit access to all Secrets.
+// passwordRules returns no rule if there are no Secrets, because a rule without resourceNames would
+// permit access to all Secrets.
 func passwordRules(secrets []string) []rbacv1.PolicyRule {
 	if len(secrets) == 0 {
 		return nil

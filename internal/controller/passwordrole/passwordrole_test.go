@@ -108,7 +108,8 @@ func TestTheSpeakerRoleListsThePasswordSecretsOfAllPeers(t *testing.T) {
 	})
 }
 
-// If Herald is installed with MetalLB's manifests, the Role for BGP passwords is missing, and the controller has no permission to change Roles.
+// If Herald is installed with MetalLB's manifests, the Role for BGP passwords is missing, and the
+// controller has no permission to change Roles.
 func TestAMissingRoleIsLoggedOnceAndUpdatedWhenItAppears(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())

@@ -30,7 +30,8 @@ import (
 
 const stranger = "02:00:00:00:00:99"
 
-// network has a running prober, and plays the speakers on the nodes a and b. It needs a synctest bubble.
+// network has a running prober, and plays the speakers on the nodes a and b. It needs a synctest
+// bubble.
 type network struct {
 	t         *testing.T
 	api       client.Client

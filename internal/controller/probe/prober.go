@@ -24,12 +24,15 @@ import (
 )
 
 const (
-	// The controller waits firstProbeWait for the first speaker, and twice as long for each further one, up to probeAttempts speakers.
+	// The controller waits firstProbeWait for the first speaker, and twice as long for each further
+	// one, up to probeAttempts speakers.
 	firstProbeWait = time.Second
 	probeAttempts  = 3
-	// progressWait is how long the controller waits after a speaker has reported that its frames wait for the budget of a link.
+	// progressWait is how long the controller waits after a speaker has reported that its frames
+	// wait for the budget of a link.
 	progressWait = 5 * time.Second
-	// newPoolWait is how long the Services of a new pool wait for its first advertisement, which is usually next in the same file.
+	// newPoolWait is how long the Services of a new pool wait for its first advertisement, which is
+	// usually next in the same file.
 	newPoolWait = 2 * time.Second
 )
 
@@ -38,8 +41,8 @@ var (
 	errSilent    = errors.New("the speaker does not answer")
 )
 
-// prober has the speakers probe the addresses that the allocator is about to hand out, and those in quarantine. It runs on the leader, and
-// has one request under way at a time.
+// prober has the speakers probe the addresses that the allocator is about to hand out, and those in
+// quarantine. It runs on the leader, and has one request under way at a time.
 type prober struct {
 	logger log.Logger
 	// send passes a request to the speaker of a node.
@@ -47,7 +50,8 @@ type prober struct {
 	events    kube.Recorder
 	survey    *Survey
 	allocator *allocator.Allocator
-	// answered signals a new result, and "progressed" a sign that a speaker works on the current request.
+	// answered signals a new result, and "progressed" a sign that a speaker works on the current
+	// request.
 	answered, progressed wake.Signal
 
 	mu sync.Mutex // guards the fields up to "silent"
@@ -73,7 +77,8 @@ type Options struct {
 	Allocator *allocator.Allocator
 }
 
-// NewProber returns a Prober. The caller passes each ConfigurationState to StateChanged, and calls SnapshotTaken after each snapshot.
+// NewProber returns a Prober. The caller passes each ConfigurationState to StateChanged, and calls
+// SnapshotTaken after each snapshot.
 func NewProber(o Options) *prober {
 	id := uint64(time.Now().UnixMilli())
 	return &prober{
@@ -136,7 +141,8 @@ func (p *prober) Start(ctx context.Context) error {
 	}
 }
 
-// probeNext sends one request and waits for its result. It returns when it has more to do, or the zero time.
+// probeNext sends one request and waits for its result. It returns when it has more to do, or the
+// zero time.
 func (p *prober) probeNext(ctx context.Context) (next time.Time) {
 	latest := p.survey.current()
 	var awaited, due []netip.Addr
@@ -174,8 +180,8 @@ func (p *prober) probeNext(ctx context.Context) (next time.Time) {
 	return time.Now()
 }
 
-// choose returns up to "limit" addresses that the same speakers can probe. "later" means that other addresses wait for an advertisement. It settles
-// the addresses that no speaker can probe.
+// choose returns up to "limit" addresses that the same speakers can probe. "later" means that other
+// addresses wait for an advertisement. It settles the addresses that no speaker can probe.
 func (p *prober) choose(latest *findings, addresses []netip.Addr, limit int) (batch []netip.Addr, speakers []lb.NodeName, later bool) {
 	var unprobed, withoutLayer2 []netip.Addr
 	for _, a := range addresses {
@@ -203,7 +209,8 @@ func (p *prober) choose(latest *findings, addresses []netip.Addr, limit int) (ba
 	return batch, speakers, later
 }
 
-// ask asks the speakers in turn until one of them answers. The late answer of an earlier speaker counts, too. It sorts the speakers in that order.
+// ask asks the speakers in turn until one of them answers. The late answer of an earlier speaker
+// counts, too. It sorts the speakers in that order.
 func (p *prober) ask(ctx context.Context, speakers []lb.NodeName, request lb.ProbeRequest) (lb.ProbeResult, error) {
 	p.mu.Lock()
 	p.firstID = p.lastID + 1

@@ -17,7 +17,8 @@ import (
 	"github.com/herald-lb/herald/internal/report"
 )
 
-// A speaker whose frames wait for its budget must not count as silent: the controller would ask other nodes, and then report a failure.
+// A speaker whose frames wait for its budget must not count as silent: the controller would ask
+// other nodes, and then report a failure.
 func TestTheControllerWaitsForASpeakerThatReportsProgress(t *testing.T) {
 	for name, tc := range map[string]struct {
 		reports  uint64

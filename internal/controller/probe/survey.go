@@ -11,20 +11,24 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Survey knows which speakers can probe an address, and which conflicts they report. The zero value is ready for use.
+// Survey knows which speakers can probe an address, and which conflicts they report. The zero value
+// is ready for use.
 type Survey struct{ latest atomic.Pointer[findings] }
 
 // findings is what one snapshot says about probes and conflicts. It is immutable.
 type findings struct {
 	*snapshot.Snapshot
-	// probers are the ready nodes whose speakers can probe addresses. "conflicts" holds what they report about addresses in use.
+	// probers are the ready nodes whose speakers can probe addresses. "conflicts" holds what they
+	// report about addresses in use.
 	probers   map[lb.NodeName]bool
 	conflicts map[netip.Addr]lb.Conflict
-	// poolsSeen holds the time at which each pool appeared, or found its first network. It is zero for the pools of the first snapshot.
+	// poolsSeen holds the time at which each pool appeared, or found its first network. It is zero
+	// for the pools of the first snapshot.
 	poolsSeen map[lb.PoolName]time.Time
 }
 
-// Observe takes a snapshot before that is published, so that no address of a new pool is handed out without a probe.
+// Observe takes a snapshot before that is published, so that no address of a new pool is handed out
+// without a probe.
 func (s *Survey) Observe(next *snapshot.Snapshot) {
 	f := &findings{Snapshot: next}
 	if before := s.latest.Load(); before != nil {
@@ -49,7 +53,8 @@ func (s *Survey) CanProbe(a netip.Addr) bool {
 	return f.awaitsAdvertisement(a) || len(f.speakersFor(a, 1)) > 0
 }
 
-// Conflicts returns the addresses in use for which another machine answers. The caller must not change the map.
+// Conflicts returns the addresses in use for which another machine answers. The caller must not
+// change the map.
 func (s *Survey) Conflicts() map[netip.Addr]lb.Conflict { return s.current().conflicts }
 
 func (s *findings) addPoolsSeen(before *findings) {
@@ -65,12 +70,14 @@ func (s *findings) addPoolsSeen(before *findings) {
 	}
 }
 
-// hasUnstoredNetwork reports whether a pool follows a network that its status does not show yet, so that the speakers do not know its ranges.
+// hasUnstoredNetwork reports whether a pool follows a network that its status does not show yet, so
+// that the speakers do not know its ranges.
 func hasUnstoredNetwork(p lb.Pool) bool {
 	return slices.ContainsFunc(p.Followed, func(f lb.Followed) bool { return f.Network.IsValid() && !f.Stored })
 }
 
-// addConflicts adds the speakers that can probe, and the conflicts that they report. It skips a node whose own speaker would tell the cause.
+// addConflicts adds the speakers that can probe, and the conflicts that they report. It skips a
+// node whose own speaker would tell the cause.
 func (s *findings) addConflicts() {
 	s.probers = map[lb.NodeName]bool{}
 	s.conflicts = map[netip.Addr]lb.Conflict{}
@@ -87,7 +94,8 @@ func (s *findings) addConflicts() {
 	}
 }
 
-// awaitsAdvertisement reports whether an address is in a new pool that no advertisement selects yet, or whose ranges the speakers do not know yet.
+// awaitsAdvertisement reports whether an address is in a new pool that no advertisement selects
+// yet, or whose ranges the speakers do not know yet.
 func (s *findings) awaitsAdvertisement(a netip.Addr) bool {
 	pool := s.View.PoolOf(lb.Service{}, a)
 	if len(s.probers) == 0 || time.Since(s.poolsSeen[pool]) >= newPoolWait {

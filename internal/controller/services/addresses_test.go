@@ -156,7 +156,8 @@ func TestAnAddressIsReassignedOnlyAfterTheOldServiceReleasesIt(t *testing.T) {
 	)
 }
 
-// When the Service "x" is deleted, "mover" gets the address that it requests, and "next" gets the old address of "mover".
+// When the Service "x" is deleted, "mover" gets the address that it requests, and "next" gets the
+// old address of "mover".
 func TestAServiceMovesToItsRequestedAddressBeforeItsOldAddressIsReassigned(t *testing.T) {
 	c := newCluster(t, clustertest.Pool("blue", "192.0.2.1-192.0.2.2"), clustertest.Service("x", 0), clustertest.Service("mover", 1), clustertest.Service("next", 2))
 	c.reconcileNamed("x", "mover", "next")
@@ -240,7 +241,8 @@ func TestEventsAreRepeatedForANewServiceOfTheSameName(t *testing.T) {
 	c.WantEvents(`Warning web: AllocationFailed: Failed to allocate IP for "default/web": unknown pool "green"`)
 }
 
-// Pools select Services by the labels of their Namespace. The Namespace informer may lag behind the Service informer.
+// Pools select Services by the labels of their Namespace. The Namespace informer may lag behind the
+// Service informer.
 func TestAServiceWaitsUntilItsNamespaceIsKnown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		red := clustertest.Pool("red", "192.0.2.1/32")
@@ -275,7 +277,8 @@ func TestAnOldServiceGetsAnAddressSoonAfterItsNamespaceIsKnown(t *testing.T) {
 	})
 }
 
-// Somebody removed the finalizers of a Namespace, so the Namespace is gone, but one of its Services still exists.
+// Somebody removed the finalizers of a Namespace, so the Namespace is gone, but one of its Services
+// still exists.
 func TestAServiceWithoutANamespaceDoesNotDelayOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		left := clustertest.Service("left", 0)

@@ -18,13 +18,15 @@ import (
 	"github.com/herald-lb/herald/internal/outlook"
 )
 
-// AnnouncerIndex reads ServiceL2Statuses and ServiceBGPStatuses to learn which nodes announce which Services. There can be one object per node
-// and Service, so the index keeps only a few fields of each object.
+// AnnouncerIndex reads ServiceL2Statuses and ServiceBGPStatuses to learn which nodes announce which
+// Services. There can be one object per node and Service, so the index keeps only a few fields of
+// each object.
 type AnnouncerIndex struct {
 	logger    log.Logger
 	client    client.WithWatch
 	namespace string
-	// claims holds two indexes: one for ServiceL2Statuses and one for ServiceBGPStatuses. It is nil until Start has read all objects.
+	// claims holds two indexes: one for ServiceL2Statuses and one for ServiceBGPStatuses. It is nil
+	// until Start has read all objects.
 	claims atomic.Pointer[[]toolscache.Indexer]
 }
 
@@ -33,8 +35,8 @@ func NewAnnouncerIndex(l log.Logger, c client.WithWatch, namespace string) *Anno
 	return &AnnouncerIndex{logger: l, client: c, namespace: namespace}
 }
 
-// Of returns the nodes that announce the Service: layer 2 nodes first, then BGP nodes, each group sorted by address and name. It returns false until
-// Start has read all status objects.
+// Of returns the nodes that announce the Service: layer 2 nodes first, then BGP nodes, each group
+// sorted by address and name. It returns false until Start has read all status objects.
 func (a *AnnouncerIndex) Of(key lb.ServiceKey) ([]outlook.Announcer, bool) {
 	claims := a.claims.Load()
 	if claims == nil {
@@ -51,9 +53,10 @@ func (a *AnnouncerIndex) Of(key lb.ServiceKey) ([]outlook.Announcer, bool) {
 	return out, true
 }
 
-// Start watches the status objects until ctx ends. It calls changed() when the announcers of a Service may have changed, and synced()
-// when all objects have been read. These callbacks must not block. If RBAC does not permit reading the objects, as with MetalLB's roles, Start waits
-// for the permission.
+// Start watches the status objects until ctx ends. It calls changed() when the announcers of a
+// Service may have changed, and synced() when all objects have been read. These callbacks must not
+// block. If RBAC does not permit reading the objects, as with MetalLB's roles, Start waits for the
+// permission.
 func (a *AnnouncerIndex) Start(ctx context.Context, changed func(lb.ServiceKey), synced func()) {
 	readable := kube.AwaitReadable(ctx, a.client, a.namespace, func() {
 		level.Info(a.logger).Log("msg", "cannot read ServiceL2Statuses and ServiceBGPStatuses (missing CRD or RBAC permission); Services will not list the nodes that announce them")
@@ -108,8 +111,8 @@ func (a *AnnouncerIndex) informer(kind client.ObjectList, changed func(lb.Servic
 	return store.(toolscache.Indexer), informer
 }
 
-// claim is the part of a status object that says which node announces a Service. by.Node is empty while the object has no status yet,
-// and for a ServiceBGPStatus without peers.
+// claim is the part of a status object that says which node announces a Service. by.Node is empty
+// while the object has no status yet, and for a ServiceBGPStatus without peers.
 type claim struct {
 	object  string // the name of the status object
 	service lb.ServiceKey

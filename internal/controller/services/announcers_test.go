@@ -24,7 +24,8 @@ import (
 	"github.com/herald-lb/herald/internal/outlook"
 )
 
-// withoutWatchList forces an informer to use a List request, because the fake client cannot send the initial objects as watch events.
+// withoutWatchList forces an informer to use a List request, because the fake client cannot send
+// the initial objects as watch events.
 type withoutWatchList struct{ client.WithWatch }
 
 func (withoutWatchList) IsWatchListSemanticsUnSupported() bool { return true }

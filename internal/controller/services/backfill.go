@@ -9,7 +9,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// backfillPause is the time between two writes that only record the last addresses of a Service. After an upgrade, all Services need one.
+// backfillPause is the time between two writes that only record the last addresses of a Service.
+// After an upgrade, all Services need one.
 const backfillPause = 100 * time.Millisecond
 
 // backfill gives each of these writes its turn. The zero value is ready for use.
@@ -19,8 +20,8 @@ type backfill struct {
 	next time.Time
 }
 
-// remember records the addresses in "want" if that costs no write of its own, or if it is the turn of the Service. Otherwise, it returns the
-// time until then.
+// remember records the addresses in "want" if that costs no write of its own, or if it is the turn
+// of the Service. Otherwise, it returns the time until then.
 func (b *backfill) remember(svc, want *corev1.Service, d lb.Decision) time.Duration {
 	key := kube.Key(svc)
 	remembering := kube.CopyStatus(want)

@@ -53,7 +53,8 @@ type cluster struct {
 	dead atomic.Pointer[map[lb.NodeName]bool]
 	// conflicts holds what the speakers report about other machines.
 	conflicts map[netip.Addr]lb.Conflict
-	// running is true if the controller runs in a synctest bubble. Otherwise the test calls the controller's functions directly.
+	// running is true if the controller runs in a synctest bubble. Otherwise the test calls the
+	// controller's functions directly.
 	running bool
 	// updates is the registry of the metrics for the number of processed updates.
 	updates *prometheus.Registry
@@ -238,7 +239,8 @@ func (c *cluster) setAddresses(name string, addresses ...string) {
 	}
 }
 
-// lead runs the controller as the leader until the returned function is called. The test must run in a synctest bubble.
+// lead runs the controller as the leader until the returned function is called. The test must run
+// in a synctest bubble.
 func (c *cluster) lead() (stop func()) {
 	c.T.Helper()
 	if c.snapshots.Latest() == nil {

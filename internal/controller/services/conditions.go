@@ -22,30 +22,31 @@ import (
 )
 
 const (
-	// conditionsPause is the delay between a change and the update of conditions. All changes in this time cause one
-	// write. The delay hides the short gap while an address moves to another node.
+	// conditionsPause is the delay between a change and the update of conditions. All changes in
+	// this time cause one write. The delay hides the short gap while an address moves to another node.
 	conditionsPause = time.Second
 	// reportWait is how long a speaker may take to report that it announces a Service which was not
 	// announced before. On a busy node, or after a failover, that takes seconds.
 	reportWait = 5 * time.Second
-	// conditionsPace and conditionsBurst limit the API requests for conditions, per second and in a burst. If all routers fail, the
-	// conditions of thousands of Services change at once.
+	// conditionsPace and conditionsBurst limit the API requests for conditions, per second and in a
+	// burst. If all routers fail, the conditions of thousands of Services change at once.
 	conditionsPace  = 100
 	conditionsBurst = 100
-	// The controller usually watches no endpoints, so it polls the endpoints of an unannounced Service. The interval grows from firstRecheck to
-	// lastRecheck.
+	// The controller usually watches no endpoints, so it polls the endpoints of an unannounced
+	// Service. The interval grows from firstRecheck to lastRecheck.
 	firstRecheck = 10 * time.Second
 	lastRecheck  = 10 * time.Minute
 )
 
-// Announcers tracks which nodes announce which Services. The method Of returns false until the reports of all speakers have been read.
+// Announcers tracks which nodes announce which Services. The method Of returns false until the
+// reports of all speakers have been read.
 type Announcers interface {
 	Start(ctx context.Context, changed func(lb.ServiceKey), synced func())
 	Of(key lb.ServiceKey) ([]outlook.Announcer, bool)
 }
 
-// conditions is the worker that updates the conditions of Services while this replica leads. It has a separate queue with a limited rate, so it
-// does not delay address assignment.
+// conditions is the worker that updates the conditions of Services while this replica leads. It has
+// a separate queue with a limited rate, so it does not delay address assignment.
 type conditions struct {
 	*Writer
 	pace flowcontrol.RateLimiter
@@ -55,8 +56,8 @@ type conditions struct {
 	backfill    backfill
 }
 
-// update updates the conditions of a Service. If the addresses in the status are out of date, it writes nothing, and adds the Service to
-// the address queue.
+// update updates the conditions of a Service. If the addresses in the status are out of date, it
+// writes nothing, and adds the Service to the address queue.
 func (s *conditions) update(ctx context.Context, key lb.ServiceKey) (time.Duration, error) {
 	if key == allServices {
 		s.allocator.Use(func(a *ipam.Allocator) {
@@ -118,8 +119,8 @@ func (s *conditions) update(ctx context.Context, key lb.ServiceKey) (time.Durati
 	return again, nil
 }
 
-// announced returns the condition Announced, which names the nodes that announce the Service, or the reason why
-// no node does. The condition is empty while the state is not certain.
+// announced returns the condition Announced, which names the nodes that announce the Service, or
+// the reason why no node does. The condition is empty while the state is not certain.
 func (s *conditions) announced(ctx context.Context, svc *corev1.Service, read lb.Service) (now kube.Condition, again time.Duration, err error) {
 	if len(read.Addresses) == 0 {
 		return notAnnounced(withoutAddress), 0, nil
@@ -196,8 +197,8 @@ func getsWorse(svc *corev1.Service, now kube.Condition) bool {
 	return now.Status != metav1.ConditionTrue || losesOne
 }
 
-// recheckPause returns how long the Service has been unannounced, but at least firstRecheck and at most lastRecheck. The pause therefore
-// doubles with each check of the endpoints.
+// recheckPause returns how long the Service has been unannounced, but at least firstRecheck and at
+// most lastRecheck. The pause therefore doubles with each check of the endpoints.
 func recheckPause(svc *corev1.Service) time.Duration {
 	c := meta.FindStatusCondition(svc.Status.Conditions, kube.Announced)
 	if c == nil || c.Status != metav1.ConditionFalse {
@@ -216,8 +217,9 @@ func (s *conditions) listEndpoints(ctx context.Context, key lb.ServiceKey) ([]lb
 	return kube.Endpoints(list.Items), nil
 }
 
-// predict returns the conditions to write together with the addresses. If the last snapshot shows that no node can announce
-// the Service, predict sets the condition Announced to False immediately. The next update of the conditions corrects a wrong prediction.
+// predict returns the conditions to write together with the addresses. If the last snapshot shows
+// that no node can announce the Service, predict sets the condition Announced to False immediately.
+// The next update of the conditions corrects a wrong prediction.
 func (s *Writer) predict(svc *corev1.Service, read lb.Service, d lb.Decision) []kube.Condition {
 	address := addressCondition(d)
 	if len(d.Addresses) > 0 && d.Reason == lb.IPKept { // another program has changed the status

@@ -25,8 +25,8 @@ import (
 	"github.com/herald-lb/herald/internal/outlook"
 )
 
-// whileLeading runs a test in a synctest bubble, with a controller that leads. node-a and node-b can announce the pool "blue"
-// over layer 2.
+// whileLeading runs a test in a synctest bubble, with a controller that leads. node-a and node-b
+// can announce the pool "blue" over layer 2.
 func whileLeading(t *testing.T, test func(t *testing.T, c *cluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -58,7 +58,8 @@ func (c *cluster) pause() {
 	synctest.Wait()
 }
 
-// wantConditions checks the conditions AddressAssigned and Announced of a Service. Each is given as "status reason message", or "" if absent.
+// wantConditions checks the conditions AddressAssigned and Announced of a Service. Each is given as
+// "status reason message", or "" if absent.
 func (c *cluster) wantConditions(name, address, announced string) {
 	c.T.Helper()
 	got := map[string]string{}
@@ -307,8 +308,8 @@ func TestTheRateOfConditionsIsLimited(t *testing.T) {
 	})
 }
 
-// The controller can update the conditions of a Service before it tries to assign an address. If both steps reported that no address is free,
-// there would be a duplicate event.
+// The controller can update the conditions of a Service before it tries to assign an address. If
+// both steps reported that no address is free, there would be a duplicate event.
 func TestOnlyTheAssignmentReportsAFailure(t *testing.T) {
 	c := newCluster(t, clustertest.Pool("blue", "192.0.2.1/32"), clustertest.Service("web", 0))
 	c.lookAtPools()

@@ -14,7 +14,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// enqueueConflicts queues the conditions of the Services whose conflicts have changed since the last call.
+// enqueueConflicts queues the conditions of the Services whose conflicts have changed since the
+// last call.
 func (s *Writer) enqueueConflicts() {
 	before, now := s.queuedConflicts, s.conflicts()
 	s.queuedConflicts = now
@@ -29,8 +30,8 @@ func (s *Writer) enqueueConflicts() {
 	})
 }
 
-// conflict returns the condition AddressConflict. If a node answers for an address of the Service, the condition has no status, so it is
-// absent, but its reason and message describe that problem.
+// conflict returns the condition AddressConflict. If a node answers for an address of the Service,
+// the condition has no status, so it is absent, but its reason and message describe that problem.
 func (s *Writer) conflict(svc lb.Service) kube.Condition {
 	c := kube.Condition{Type: kube.AddressConflict}
 	s.allocator.Change(func(a *ipam.Allocator) {
@@ -58,7 +59,8 @@ func (s *Writer) conflict(svc lb.Service) kube.Condition {
 	return c
 }
 
-// reportConflict records a warning for a new conflict. If the status of the Service had it already, a previous leader has done that.
+// reportConflict records a warning for a new conflict. If the status of the Service had it already,
+// a previous leader has done that.
 func (s *serviceReports) reportConflict(svc *corev1.Service, c kube.Condition) {
 	before := s.update(svc, func(r *serviceReport) { r.conflict = c.Message })
 	shown := meta.FindStatusCondition(svc.Status.Conditions, kube.AddressConflict)

@@ -33,7 +33,8 @@ type nodeView struct {
 	survey   outlook.Survey
 }
 
-// enqueueAffected queues the Services whose status may differ because the health of the nodes has changed since the last call.
+// enqueueAffected queues the Services whose status may differ because the health of the nodes has
+// changed since the last call.
 func (s *Writer) enqueueAffected() {
 	before, now := s.queued, nodeView{s.nodes.Troubles(), s.nodes.Survey()}
 	s.queued = now
@@ -76,7 +77,8 @@ func withFailure(c kube.Condition, f outlook.Failure) kube.Condition {
 	return notAnnounced(plan.Unannounced{Reason: f.Reason, Message: f.Message + "; " + c.Message})
 }
 
-// shownFailure returns the condition Announced of a Service if it says that clients fail, or else the zero value.
+// shownFailure returns the condition Announced of a Service if it says that clients fail, or else
+// the zero value.
 func shownFailure(svc *corev1.Service) kube.Condition {
 	c := meta.FindStatusCondition(svc.Status.Conditions, kube.Announced)
 	if c == nil || !outlook.IsFailure(lb.Explain(c.Reason).Reason) {

@@ -14,8 +14,9 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// endpointWatch follows the endpoints of Services, and the changes that break old rules. The watch begins when a Service lists nodes or needs
-// homes, or when a node has a fault. Other clusters do without it. Changes of endpoints before that are unknown.
+// endpointWatch follows the endpoints of Services, and the changes that break old rules. The watch
+// begins when a Service lists nodes or needs homes, or when a node has a fault. Other clusters do
+// without it. Changes of endpoints before that are unknown.
 type endpointWatch struct {
 	api    client.WithWatch
 	needed wake.Signal
@@ -52,7 +53,8 @@ func (w *endpointWatch) isRead() bool {
 	}
 }
 
-// noteService records the present version of a Service. One that the leader finds when it starts is no change.
+// noteService records the present version of a Service. One that the leader finds when it starts is
+// no change.
 func (w *endpointWatch) noteService(svc lb.Service, isNew bool, now fitness.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -70,7 +72,8 @@ func (w *endpointWatch) noteService(svc lb.Service, isNew bool, now fitness.Time
 	w.services[svc.Key] = history{rules, h.changes}
 }
 
-// noteEndpoints records the present endpoints of a Service. It returns false for one that Herald does not handle.
+// noteEndpoints records the present endpoints of a Service. It returns false for one that Herald
+// does not handle.
 func (w *endpointWatch) noteEndpoints(key lb.ServiceKey, now fitness.Time) (handled bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -111,7 +114,8 @@ func (w *endpointWatch) forget(key lb.ServiceKey) {
 	delete(w.services, key)
 }
 
-// of returns a Service with its endpoints and changes. The first call starts the watch, and all Services are queued when the endpoints are known.
+// of returns a Service with its endpoints and changes. The first call starts the watch, and all
+// Services are queued when the endpoints are known.
 func (w *endpointWatch) of(svc lb.Service) (_ plan.ServiceEndpoints, known bool) {
 	w.needed.Notify()
 	w.mu.Lock()

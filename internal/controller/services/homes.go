@@ -14,7 +14,8 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// homes returns the homes that a Service should have. They stay as they are while the nodes or the endpoints are unknown.
+// homes returns the homes that a Service should have. They stay as they are while the nodes or the
+// endpoints are unknown.
 func (s *conditions) homes(ctx context.Context, svc lb.Service) (lb.Homes, error) {
 	planner := s.nodes.Planner()
 	if !plan.NeedsHomes(svc) || planner == nil {
@@ -40,7 +41,8 @@ func (s *conditions) homes(ctx context.Context, svc lb.Service) (lb.Homes, error
 	return planner.Homes(group, 0, isAway), nil
 }
 
-// withSharers returns a Service, followed by all Services that share addresses with it, directly or through others.
+// withSharers returns a Service, followed by all Services that share addresses with it, directly or
+// through others.
 func (s *conditions) withSharers(ctx context.Context, svc lb.Service) ([]lb.Service, error) {
 	group := []lb.Service{svc}
 	for i := 0; i < len(group); i++ {

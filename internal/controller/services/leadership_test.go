@@ -125,7 +125,8 @@ func TestANewLeaderDoesNotRepeatWarningsAboutDeprecatedAnnotations(t *testing.T)
 	})
 }
 
-// A write fails while the replica has not renewed its Lease in time. The renewal may succeed a moment later, so the write must be retried.
+// A write fails while the replica has not renewed its Lease in time. The renewal may succeed a
+// moment later, so the write must be retried.
 func TestAWriteWithoutTheLeaseIsRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, clustertest.Pool("blue", "192.0.2.1/32"), clustertest.Service("web", 0))

@@ -18,7 +18,8 @@ func (s *Writer) enqueueOnNodes() {
 	})
 }
 
-// withNodeList sets the addresses and all conditions of a Service that has its ports on nodes, and returns it. It returns nil while the endpoints are unknown.
+// withNodeList sets the addresses and all conditions of a Service that has its ports on nodes, and
+// returns it. It returns nil while the endpoints are unknown.
 func (s *Writer) withNodeList(want *corev1.Service, read lb.Service, d lb.Decision) *corev1.Service {
 	service, known := s.endpoints.of(read)
 	if !known {

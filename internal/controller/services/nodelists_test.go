@@ -35,10 +35,12 @@ func (e *endpointsAPI) List(ctx context.Context, list client.ObjectList, options
 	return e.WithWatch.List(ctx, list, options...)
 }
 
-// IsWatchListSemanticsUnSupported tells the reflector that the fake client cannot send a list as a stream.
+// IsWatchListSemanticsUnSupported tells the reflector that the fake client cannot send a list as a
+// stream.
 func (*endpointsAPI) IsWatchListSemanticsUnSupported() bool { return true }
 
-// newNodeCluster has a pool with nodeAddresses, and the nodes a, b and c with the addresses 192.0.2.1 to 192.0.2.3.
+// newNodeCluster has a pool with nodeAddresses, and the nodes a, b and c with the addresses
+// 192.0.2.1 to 192.0.2.3.
 func newNodeCluster(t *testing.T, objects ...client.Object) (*cluster, *endpointsAPI) {
 	t.Helper()
 	nodes := clustertest.Pool("nodes")
@@ -65,7 +67,8 @@ func podOn(node string) client.Object {
 	}
 }
 
-// wantListed checks the addresses of the Service "web", and the status and a part of the message of its condition Announced.
+// wantListed checks the addresses of the Service "web", and the status and a part of the message of
+// its condition Announced.
 func (c *cluster) wantListed(addresses string, status metav1.ConditionStatus, message string) {
 	c.T.Helper()
 	c.pause()

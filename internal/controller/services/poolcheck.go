@@ -20,14 +20,18 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 )
 
-// Services and pools have separate watches, so a new Service can arrive before an older change of a pool. The controller therefore asks the API
-// server before it assigns. A list shows all changes, but the API server answers only one list in 100 ms. A read by name is quick, and shows whether
-// a pool is outdated, but not whether there is a further pool. So reads by name serve only between two lists, while nobody works on the pools.
+// Services and pools have separate watches, so a new Service can arrive before an older change of a
+// pool. The controller therefore asks the API server before it assigns. A list shows all changes,
+// but the API server answers only one list in 100 ms. A read by name is quick, and shows whether a
+// pool is outdated, but not whether there is a further pool. So reads by name serve only between
+// two lists, while nobody works on the pools.
 
 const (
-	// poolsRecheck is how long a new Service waits before the pools are checked again. The wait ends early when the allocator loads changed pools.
+	// poolsRecheck is how long a new Service waits before the pools are checked again. The wait
+	// ends early when the allocator loads changed pools.
 	poolsRecheck = time.Second
-	// Reads by name replace a list for up to maxPoolReads pools, for listLife after a list, and editTime after the last edit of the configuration.
+	// Reads by name replace a list for up to maxPoolReads pools, for listLife after a list, and
+	// editTime after the last edit of the configuration.
 	maxPoolReads = 4
 	listLife     = 2 * time.Second
 	editTime     = 5 * time.Second
@@ -39,12 +43,14 @@ type poolCheck struct {
 	newest atomic.Pointer[string]
 
 	mu sync.Mutex
-	// version is a resource version. Services up to this version need no further check, because all versions come from one counter.
+	// version is a resource version. Services up to this version need no further check, because all
+	// versions come from one counter.
 	version string
 	listed  time.Time
 }
 
-// awaitOlderPools returns how long a new Service has to wait for pool changes that are older than the Service.
+// awaitOlderPools returns how long a new Service has to wait for pool changes that are older than
+// the Service.
 func (s *Writer) awaitOlderPools(ctx context.Context, svc *corev1.Service) (_ time.Duration, err error) {
 	c := &s.poolCheck
 	c.mu.Lock()
@@ -109,7 +115,8 @@ func (s *Writer) readPools(ctx context.Context, pools []v1beta1.IPAddressPool) (
 	return stored, errors.Join(errs...)
 }
 
-// awaitLabels returns how long a new Service has to wait for the current labels of its Namespace. It returns 0 if no pool has namespace selectors.
+// awaitLabels returns how long a new Service has to wait for the current labels of its Namespace.
+// It returns 0 if no pool has namespace selectors.
 func (s *Writer) awaitLabels(ctx context.Context, namespace string) (time.Duration, error) {
 	loaded := s.loaded.Load().Objects
 	if !slices.ContainsFunc(loaded.Pools, selectsNamespaces) {

@@ -19,8 +19,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// "kubectl herald plan" predicts which addresses the controller assigns after a change. The random clusters are small, so that Services compete
-// for addresses.
+// "kubectl herald plan" predicts which addresses the controller assigns after a change. The random
+// clusters are small, so that Services compete for addresses.
 func TestThePlanIsWhatTheControllerDoes(t *testing.T) {
 	const worlds, changes = 40, 5
 	for seed := range uint64(worlds) {

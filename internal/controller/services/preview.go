@@ -23,8 +23,8 @@ type Preview struct {
 	Grace time.Duration
 }
 
-// Losing returns the sorted list of Services that would lose an address if the configuration "after" replaced "before". It also returns
-// the grace period during which they keep the address.
+// Losing returns the sorted list of Services that would lose an address if the configuration
+// "after" replaced "before". It also returns the grace period during which they keep the address.
 func (p Preview) Losing(ctx context.Context, before, after lb.Config) (losers []lb.ServiceKey, grace time.Duration) {
 	var list corev1.ServiceList
 	if err := p.Cache.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {

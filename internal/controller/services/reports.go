@@ -19,11 +19,12 @@ import (
 	"github.com/herald-lb/herald/internal/report/event"
 )
 
-// warningsPace (per second) and warningsBurst limit the events about unannounced Services. If thousands of Services have the same
-// problem, most of them show it only in their conditions.
+// warningsPace (per second) and warningsBurst limit the events about unannounced Services. If
+// thousands of Services have the same problem, most of them show it only in their conditions.
 const warningsPace, warningsBurst = 1, 100
 
-// serviceReports reports changes of Services in events and in the log. It avoids reporting the same change twice.
+// serviceReports reports changes of Services in events and in the log. It avoids reporting the same
+// change twice.
 type serviceReports struct {
 	logger   log.Logger
 	events   *kube.Events
@@ -38,19 +39,22 @@ type serviceReports struct {
 // serviceReport holds the last report about a Service. Most Services have no report.
 type serviceReport struct {
 	uid types.UID
-	// These fields hold the last warnings about a missing address, deprecated annotations, the request, an aggregated route, a missing announcement,
-	// and a conflict.
+	// These fields hold the last warnings about a missing address, deprecated annotations, the
+	// request, an aggregated route, a missing announcement, and a conflict.
 	failure, deprecated, request, aggregated, unannounced, conflict string
-	// waiting holds the reason why the Service has no address at all. It is empty if the Service has an address.
+	// waiting holds the reason why the Service has no address at all. It is empty if the Service
+	// has an address.
 	waiting lb.Reason
-	// created is the creation time of the Service. It is cleared when the Service gets its first address.
+	// created is the creation time of the Service. It is cleared when the Service gets its first
+	// address.
 	created time.Time
-	// assigned is the time at which the addresses last changed. It is cleared when the speakers have had time to announce them.
+	// assigned is the time at which the addresses last changed. It is cleared when the speakers
+	// have had time to announce them.
 	assigned time.Time
 }
 
-// predicted is stored in serviceReport.unannounced when the controller sets Announced to False in the same write as the address. This value
-// means that no warning event has been recorded yet.
+// predicted is stored in serviceReport.unannounced when the controller sets Announced to False in
+// the same write as the address. This value means that no warning event has been recorded yet.
 const predicted = "predicted"
 
 func newServiceReports(l log.Logger, events *kube.Events, waits prometheus.Observer) *serviceReports {
@@ -92,7 +96,8 @@ func (s *serviceReports) update(svc *corev1.Service, change func(*serviceReport)
 	return before
 }
 
-// takeGrace returns how much longer the speakers may take to announce the new addresses of a Service, or 0.
+// takeGrace returns how much longer the speakers may take to announce the new addresses of a
+// Service, or 0.
 func (s *serviceReports) takeGrace(svc *corev1.Service) (left time.Duration) {
 	s.update(svc, func(r *serviceReport) {
 		left = max(0, time.Until(r.assigned.Add(conditionsPause)))
@@ -103,8 +108,8 @@ func (s *serviceReports) takeGrace(svc *corev1.Service) (left time.Duration) {
 	return left
 }
 
-// reportDecision reports a decision after it has been written to the status of the Service. svc is the Service before the write, and "seen"
-// is the time at which the controller read svc.
+// reportDecision reports a decision after it has been written to the status of the Service. svc is
+// the Service before the write, and "seen" is the time at which the controller read svc.
 func (s *serviceReports) reportDecision(svc *corev1.Service, seen time.Time, d lb.Decision) {
 	key := kube.Key(svc)
 	failure := ""
@@ -149,7 +154,8 @@ func (s *serviceReports) reportDecision(svc *corev1.Service, seen time.Time, d l
 	level.Info(s.logger).Log("msg", "cannot assign an address", "service", key, "reason", d.Reason, "detail", d.Message)
 }
 
-// reportRequest warns about deprecated and unknown annotations, and about addresses in an unusual spelling.
+// reportRequest warns about deprecated and unknown annotations, and about addresses in an unusual
+// spelling.
 func (s *serviceReports) reportRequest(svc *corev1.Service, request lb.Request) {
 	deprecated := strings.Join(request.Deprecated, ", ")
 	warnings := strings.Join(request.Warnings, "\n")
@@ -164,7 +170,8 @@ func (s *serviceReports) reportRequest(svc *corev1.Service, request lb.Request) 
 	}
 }
 
-// reportAggregation warns about a route that sends a Service's traffic to the wrong nodes. If there is no such route, "problem" is empty.
+// reportAggregation warns about a route that sends a Service's traffic to the wrong nodes. If there
+// is no such route, "problem" is empty.
 func (s *serviceReports) reportAggregation(svc *corev1.Service, problem string) {
 	before := s.update(svc, func(r *serviceReport) { r.aggregated = problem })
 	if problem == "" || problem == before.aggregated {
@@ -176,8 +183,9 @@ func (s *serviceReports) reportAggregation(svc *corev1.Service, problem string) 
 	}
 }
 
-// announced records one warning for each new problem in the condition Announced. The argument "shown" is true if the status already had this
-// condition. If "shown" is true and this leader has no earlier report, the leader assumes that a previous leader has recorded the warning.
+// announced records one warning for each new problem in the condition Announced. The argument
+// "shown" is true if the status already had this condition. If "shown" is true and this leader has
+// no earlier report, the leader assumes that a previous leader has recorded the warning.
 func (s *serviceReports) announced(svc *corev1.Service, c kube.Condition, shown bool) {
 	why := string(c.Reason) + ": " + c.Message
 	isFine := c.Reason == lb.Announced || c.Reason == lb.AnnouncedExternally

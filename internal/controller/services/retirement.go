@@ -19,15 +19,18 @@ import (
 )
 
 const (
-	// retirementTimeout is short, so that the preStop hook and the function Retire together fit into the pod's termination grace period.
+	// retirementTimeout is short, so that the preStop hook and the function Retire together fit
+	// into the pod's termination grace period.
 	retirementTimeout = 5 * time.Second
-	// retirementRetry is the pause before a retry. An attempt can fail because Services change while it runs.
+	// retirementRetry is the pause before a retry. An attempt can fail because Services change
+	// while it runs.
 	retirementRetry = 50 * time.Millisecond
 )
 
-// Retire runs after this replica has stopped in the given pod. If MetalLB's controller has replaced Herald, it removes Herald's conditions from all
-// Services, because the conditions would become stale. If another Herald replica still runs, that replica restores the conditions.
-// It removes them again when it stops.
+// Retire runs after this replica has stopped in the given pod. If MetalLB's controller has replaced
+// Herald, it removes Herald's conditions from all Services, because the conditions would become
+// stale. If another Herald replica still runs, that replica restores the conditions. It removes
+// them again when it stops.
 func Retire(c client.Client, logger log.Logger, pod types.NamespacedName, class string) {
 	ctx, cancel := context.WithTimeout(context.Background(), retirementTimeout)
 	defer cancel()
@@ -48,9 +51,8 @@ func Retire(c client.Client, logger log.Logger, pod types.NamespacedName, class 
 	}
 }
 
-// removeAllConditions removes Herald's conditions and the remembered addresses from all Services of a load balancer class.
-// It uses Update requests, because MetalLB's
-// roles do not permit patches.
+// removeAllConditions removes Herald's conditions and the remembered addresses from all Services of
+// a load balancer class. It uses Update requests, because MetalLB's roles do not permit patches.
 func removeAllConditions(ctx context.Context, c client.Client, class string) error {
 	var list corev1.ServiceList
 	if err := c.List(ctx, &list); err != nil {

@@ -21,7 +21,8 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 )
 
-// showing returns an option that sets the addresses in the status of a Service, as another load balancer would.
+// showing returns an option that sets the addresses in the status of a Service, as another load
+// balancer would.
 func showing(ingress ...corev1.LoadBalancerIngress) func(*corev1.Service) {
 	return func(svc *corev1.Service) { svc.Status.LoadBalancer.Ingress = ingress }
 }
@@ -39,7 +40,8 @@ func (c *cluster) overwrite(ingress ...corev1.LoadBalancerIngress) {
 	c.Writes.Add(-1)
 }
 
-// recordRival adds the managed fields that an API server adds when another load balancer writes 203.0.113.9 into the status.
+// recordRival adds the managed fields that an API server adds when another load balancer writes
+// 203.0.113.9 into the status.
 func recordRival(svc *corev1.Service) {
 	if slices.ContainsFunc(svc.Status.LoadBalancer.Ingress, func(in corev1.LoadBalancerIngress) bool { return in.IP == "203.0.113.9" }) {
 		svc.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: "k3s", FieldsV1: metav1.NewFieldsV1(`{"f:status":{"f:loadBalancer":{"f:ingress":{}}}}`)}}
@@ -139,8 +141,8 @@ func TestANewLeaderKeepsAddressesThatAnotherProgramRemovedFromTheStatus(t *testi
 	c.WantStatuses(map[string]string{"web": "192.0.2.2 blue"})
 }
 
-// The condition AddressAssigned records the addresses, but the other program removes this condition too. The new leader then uses the
-// addresses that it saw as a standby.
+// The condition AddressAssigned records the addresses, but the other program removes this condition
+// too. The new leader then uses the addresses that it saw as a standby.
 func TestANewLeaderKeepsAddressesAfterAnotherProgramReplacedTheWholeStatus(t *testing.T) {
 	for name, ingress := range map[string]string{"the new status has an address": `[{"ip":"203.0.113.9"}]`, "the new status is empty": "null"} {
 		t.Run(name, func(t *testing.T) {
@@ -166,7 +168,8 @@ func TestANewLeaderKeepsAddressesAfterAnotherProgramReplacedTheWholeStatus(t *te
 	}
 }
 
-// When users copy a Service, they also copy the annotations that Herald wrote. These annotations must not give the copy the original's address.
+// When users copy a Service, they also copy the annotations that Herald wrote. These annotations
+// must not give the copy the original's address.
 func TestACopyOfAServiceGetsItsOwnAddress(t *testing.T) {
 	c := newCluster(t, clustertest.Pool("blue", "192.0.2.1-192.0.2.9"), clustertest.Service("web", 0))
 	c.reconcileNamed("web")

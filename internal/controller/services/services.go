@@ -32,14 +32,16 @@ import (
 const (
 	serviceWriters = 8
 	pageSize       = 500
-	// cacheWait is the pause before a Service is retried if the pools or its Namespace are not loaded yet.
+	// cacheWait is the pause before a Service is retried if the pools or its Namespace are not
+	// loaded yet.
 	cacheWait = 10 * time.Millisecond
 )
 
 // allServices is the queue key that stands for all Services.
 var allServices = lb.ServiceKey{Namespace: "*", Name: "*"}
 
-// Writer writes the addresses that the allocator decides on into the status of Services, and uses [conditions] to write the conditions.
+// Writer writes the addresses that the allocator decides on into the status of Services, and uses
+// [conditions] to write the conditions.
 type Writer struct {
 	logger     log.Logger
 	client     client.Reader // reads from the cache
@@ -53,7 +55,8 @@ type Writer struct {
 	class      string
 	writer     *contested.Writer
 	written    kube.OwnWrites
-	// loaded is the snapshot from which the allocator got its pools. It is nil until all Services are known.
+	// loaded is the snapshot from which the allocator got its pools. It is nil until all Services
+	// are known.
 	loaded    atomic.Pointer[snapshot.Snapshot]
 	poolCheck poolCheck
 	nodes     Nodes
@@ -80,7 +83,8 @@ type Options struct {
 	API      client.WithWatch
 	Statuses *contested.Writer
 	Events   *kube.Events
-	// Updates counts the processed Services. Waits measures how long they wait for their first address, in seconds.
+	// Updates counts the processed Services. Waits measures how long they wait for their first
+	// address, in seconds.
 	Updates *metrics.Client
 	Waits   prometheus.Observer
 
@@ -95,8 +99,9 @@ type Options struct {
 	Namespace, Class string
 }
 
-// NewWriter returns a Writer. The caller passes changes of Services to ServiceChanged, the Services that the allocator wakes to Enqueue, and
-// calls Refresh after each snapshot and each change of the troubles.
+// NewWriter returns a Writer. The caller passes changes of Services to ServiceChanged, the Services
+// that the allocator wakes to Enqueue, and calls Refresh after each snapshot and each change of the
+// troubles.
 func NewWriter(o Options) *Writer {
 	return &Writer{
 		logger: o.Logger, client: o.Cache, stored: o.API, writer: o.Statuses, updates: o.Updates,
@@ -107,7 +112,8 @@ func NewWriter(o Options) *Writer {
 	}
 }
 
-// Refresh makes the Writer look for changes in the snapshot, the troubles and the conflicts. It does not block.
+// Refresh makes the Writer look for changes in the snapshot, the troubles and the conflicts. It
+// does not block.
 func (s *Writer) Refresh() { s.Enqueue(allServices) }
 
 // IsLoaded reports whether this replica leads, and knows all Services.
@@ -152,23 +158,24 @@ func hasAddresses(svc *corev1.Service) bool {
 	return len(svc.Status.LoadBalancer.Ingress) > 0 || len(svc.Spec.ExternalIPs) > 0
 }
 
-// Enqueue queues one Service or all Services. It does not block. Before the first snapshot, it does nothing, because the first snapshot queues
-// all Services.
+// Enqueue queues one Service or all Services. It does not block. Before the first snapshot, it does
+// nothing, because the first snapshot queues all Services.
 func (s *Writer) Enqueue(key lb.ServiceKey) {
 	if q := s.queues.Load(); q != nil && s.snapshots.Latest() != nil {
 		q.addresses.Add(key)
 	}
 }
 
-// enqueueConditions is like enqueue, but queues an update of the conditions. It delays the update by conditionsPause, so that all changes in
-// this time cause one write.
+// enqueueConditions is like enqueue, but queues an update of the conditions. It delays the update
+// by conditionsPause, so that all changes in this time cause one write.
 func (s *Writer) enqueueConditions(key lb.ServiceKey) {
 	if q := s.queues.Load(); q != nil && s.snapshots.Latest() != nil {
 		q.conditions.AddAfter(key, conditionsPause)
 	}
 }
 
-// Start keeps the status of Services up to date until ctx ends. ctx ends when this replica stops leading.
+// Start keeps the status of Services up to date until ctx ends. ctx ends when this replica stops
+// leading.
 func (s *Writer) Start(ctx context.Context) error {
 	failures := log.With(s.logger, "kind", "Service")
 	queues := &serviceQueues{kube.NewQueue[lb.ServiceKey](), kube.NewQueue[lb.ServiceKey]()}
@@ -200,8 +207,8 @@ func (s *Writer) process(ctx context.Context, key lb.ServiceKey) (time.Duration,
 	return again, err
 }
 
-// reconcile asks the allocator for the addresses of a Service, and writes them into its status. It returns the time after which
-// to reconcile the Service again, or 0 if that is not needed.
+// reconcile asks the allocator for the addresses of a Service, and writes them into its status. It
+// returns the time after which to reconcile the Service again, or 0 if that is not needed.
 func (s *Writer) reconcile(ctx context.Context, key lb.ServiceKey) (time.Duration, error) {
 	if key == allServices {
 		return s.load(ctx)
@@ -250,8 +257,9 @@ func sooner(a, b time.Duration) time.Duration {
 	return min(a, b)
 }
 
-// decide returns three values: svc converted to an lb.Service, the allocator's decision, and a copy of svc with the decided addresses. The copy
-// is nil while the status has to stay as it is. The Service is queued when that ends.
+// decide returns three values: svc converted to an lb.Service, the allocator's decision, and a copy
+// of svc with the decided addresses. The copy is nil while the status has to stay as it is. The
+// Service is queued when that ends.
 func (s *Writer) decide(svc *corev1.Service) (read lb.Service, d lb.Decision, want *corev1.Service) {
 	read = kube.Service(svc)
 	want = kube.CopyStatus(svc)
@@ -268,8 +276,8 @@ func (s *Writer) decide(svc *corev1.Service) (read lb.Service, d lb.Decision, wa
 	return read, d, want
 }
 
-// read returns a Service from the cache, or nil if it is gone. The caller must not change the Service. While the cache is stale, read
-// returns how long to wait.
+// read returns a Service from the cache, or nil if it is gone. The caller must not change the
+// Service. While the cache is stale, read returns how long to wait.
 func (s *Writer) read(ctx context.Context, key lb.ServiceKey) (svc *corev1.Service, wait time.Duration, err error) {
 	svc = &corev1.Service{}
 	err = s.client.Get(ctx, types.NamespacedName(key), svc, client.UnsafeDisableDeepCopy)
@@ -283,8 +291,9 @@ func (s *Writer) read(ctx context.Context, key lb.ServiceKey) (svc *corev1.Servi
 	case loaded == nil, !s.snapshots.HasCurrentPools(loaded): // wait until the allocator has the current pools
 		return nil, cacheWait, nil
 	case !loaded.Namespaces[svc.Namespace]:
-		// Wait for the Namespace, because pools select Services by Namespace labels. A Namespace that was deleted by force never appears in the
-		// cache, so this wait may never end. To avoid frequent retries in that case, the pause grows with the age of the Service.
+		// Wait for the Namespace, because pools select Services by Namespace labels. A Namespace
+		// that was deleted by force never appears in the cache, so this wait may never end. To
+		// avoid frequent retries in that case, the pause grows with the age of the Service.
 		return nil, min(max(cacheWait, time.Since(svc.CreationTimestamp.Time)/100), kube.MaxLag), nil
 	case kube.Handled(svc, s.class) && isNew(svc):
 		wait, err := s.awaitOlderPools(ctx, svc)
@@ -303,8 +312,9 @@ func isNew(svc *corev1.Service) bool {
 	return len(kube.Held(svc)) == 0 && meta.FindStatusCondition(svc.Status.Conditions, kube.AddressAssigned) == nil
 }
 
-// write stores the status of a Service, and returns the stored Service. It returns nil if the write failed or has to wait. If the returned
-// duration is not 0, the caller must reconcile the Service again after that time.
+// write stores the status of a Service, and returns the stored Service. It returns nil if the write
+// failed or has to wait. If the returned duration is not 0, the caller must reconcile the Service
+// again after that time.
 func (s *Writer) write(ctx context.Context, svc, want *corev1.Service) (_ *corev1.Service, again time.Duration, err error) {
 	result, again, err := s.writer.Write(ctx, svc, want)
 	stored, _ := result.(*corev1.Service)
@@ -315,8 +325,8 @@ func (s *Writer) write(ctx context.Context, svc, want *corev1.Service) (_ *corev
 	return stored, again, err
 }
 
-// load assigns addresses to all Services again if the pools have changed. If the pools or the planner have changed, it queues an update of the
-// conditions of all Services.
+// load assigns addresses to all Services again if the pools have changed. If the pools or the
+// planner have changed, it queues an update of the conditions of all Services.
 func (s *Writer) load(ctx context.Context) (wait time.Duration, err error) {
 	latest := s.snapshots.Latest()
 	before := s.loaded.Load()
@@ -349,9 +359,10 @@ func (s *Writer) load(ctx context.Context) (wait time.Duration, err error) {
 	return grace, nil
 }
 
-// list returns all Services that Herald handles, except Services that have no address and whose Namespace is not known yet. The first call reads from
-// the API server, because the cache may lack the last addresses that the previous leader assigned.
-// "withNew" holds the Namespaces in which one of these Services is new.
+// list returns all Services that Herald handles, except Services that have no address and whose
+// Namespace is not known yet. The first call reads from the API server, because the cache may lack
+// the last addresses that the previous leader assigned. "withNew" holds the Namespaces in which one
+// of these Services is new.
 func (s *Writer) list(ctx context.Context, namespaces map[string]bool) (out []lb.Service, withNew map[string]bool, err error) {
 	withNew = map[string]bool{}
 	first := s.loaded.Load() == nil

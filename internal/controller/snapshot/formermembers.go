@@ -11,8 +11,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// memberLife is how long the address and the ports of a member stay reserved without its pod. A pod that is replaced is missing for a while, and a
-// Service that took its address or port in that time could keep the kubelet from creating the next one.
+// memberLife is how long the address and the ports of a member stay reserved without its pod. A pod
+// that is replaced is missing for a while, and a Service that took its address or port in that time
+// could keep the kubelet from creating the next one.
 const memberLife = 2 * time.Minute
 
 // formerMembers remembers the members for the address of the API server.
@@ -22,7 +23,8 @@ type formerMembers struct {
 	nodes     lingering[lb.NodeName]
 }
 
-// add returns the surroundings with what the members have had within memberLife. It calls "expires" when something has just disappeared.
+// add returns the surroundings with what the members have had within memberLife. It calls "expires"
+// when something has just disappeared.
 func (f *formerMembers) add(s config.Surroundings, now time.Time, expires func()) config.Surroundings {
 	s.APIAddresses = f.addresses.update(s.APIAddresses, now, netip.Addr.Compare, expires)
 	s.APIMemberPorts = f.ports.update(s.APIMemberPorts, now, func(a, b lb.Port) int { return cmp.Compare(a.String(), b.String()) }, expires)
@@ -30,7 +32,8 @@ func (f *formerMembers) add(s config.Surroundings, now time.Time, expires func()
 	return s
 }
 
-// lingering holds values, each with the time at which it disappeared. That time is zero while the value is present.
+// lingering holds values, each with the time at which it disappeared. That time is zero while the
+// value is present.
 type lingering[T comparable] map[T]time.Time
 
 func (l *lingering[T]) update(present []T, now time.Time, compare func(a, b T) int, expires func()) []T {

@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// memberRetry is the pause before the pods for the address of the API server are read again, while no address is assigned without them.
+// memberRetry is the pause before the pods for the address of the API server are read again, while
+// no address is assigned without them.
 const memberRetry = 3 * time.Second
 
 // memberSight holds whether the controller knows all pods that provide an address for the API server.
@@ -22,12 +23,14 @@ type memberSight struct {
 	retrying atomic.Bool
 }
 
-// noteMembers takes the result of an attempt to read the pods. A failure matters only if they have changed, or were never read.
+// noteMembers takes the result of an attempt to read the pods. A failure matters only if they have
+// changed, or were never read.
 func (s *Source) noteMembers(read, changed bool) {
 	s.members.current = read || s.members.current && !changed
 }
 
-// missesMembers reports whether the assignment of addresses has to wait. MetalLB's roles never permit to read the pods, and must keep working.
+// missesMembers reports whether the assignment of addresses has to wait. MetalLB's roles never
+// permit to read the pods, and must keep working.
 func (s *Source) missesMembers() bool {
 	required := s.members.required && s.complete
 	return required && (!s.members.current || s.members.unwatched.Load())
@@ -45,7 +48,8 @@ func (s *Source) retryMembers() {
 	})
 }
 
-// SetUnwatched says whether RBAC forbids the watch of the pods for the address of the API server. It may be called from any goroutine.
+// SetUnwatched says whether RBAC forbids the watch of the pods for the address of the API server.
+// It may be called from any goroutine.
 func (s *Source) SetUnwatched(unwatched bool) {
 	before := s.members.unwatched.Swap(unwatched)
 	if before != unwatched {

@@ -15,8 +15,8 @@ import (
 	"github.com/herald-lb/herald/internal/kube/access"
 )
 
-// permittedReader returns an empty list for kinds that this process may not watch, or that the cluster does not know. For example, an
-// installation of MetalLB lacks BGPSessionStates.
+// permittedReader returns an empty list for kinds that this process may not watch, or that the
+// cluster does not know. For example, an installation of MetalLB lacks BGPSessionStates.
 type permittedReader struct{ client.Reader }
 
 // List lists the objects of a kind.
@@ -28,8 +28,9 @@ func (r permittedReader) List(ctx context.Context, list client.ObjectList, opts 
 	return err
 }
 
-// leftovers returns the names of configuration objects of old MetalLB versions: the ConfigMap that 0.12 and older use, and AddressPools,
-// which 0.13 still accepts. Herald does not use these objects. leftovers ignores errors: usually the CRD is missing.
+// leftovers returns the names of configuration objects of old MetalLB versions: the ConfigMap that
+// 0.12 and older use, and AddressPools, which 0.13 still accepts. Herald does not use these
+// objects. leftovers ignores errors: usually the CRD is missing.
 func leftovers(ctx context.Context, r client.Reader, namespace string) (names []string) {
 	var old corev1.ConfigMap
 	err := r.Get(ctx, types.NamespacedName{Namespace: namespace, Name: "config"}, &old)

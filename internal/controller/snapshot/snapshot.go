@@ -16,22 +16,26 @@ import (
 	"github.com/herald-lb/herald/internal/report"
 )
 
-// Snapshot holds the state of the cluster as the controller last read it, without the Services. It is immutable.
+// Snapshot holds the state of the cluster as the controller last read it, without the Services. It
+// is immutable.
 type Snapshot struct {
 	Objects  config.Objects
 	Config   lb.Config
 	Problems []lb.Problem
 	// LastValid is the status.lastValid that each object should have.
 	LastValid map[lb.ObjectRef]string
-	// Leftovers lists the configuration objects of old MetalLB versions. It is empty if there is an IPAddressPool.
+	// Leftovers lists the configuration objects of old MetalLB versions. It is empty if there is an
+	// IPAddressPool.
 	Leftovers  []string
 	Namespaces map[string]bool
-	// poolChanges and otherChanges are the values that the counters in [Source] had when this snapshot was read.
+	// poolChanges and otherChanges are the values that the counters in [Source] had when this
+	// snapshot was read.
 	poolChanges, otherChanges uint64
-	// HasPeers is false with MetalLB's RBAC roles, which do not permit the controller to watch BGPPeers.
+	// HasPeers is false with MetalLB's RBAC roles, which do not permit the controller to watch
+	// BGPPeers.
 	HasPeers bool
-	// Complete is false with MetalLB's RBAC roles or CRDs. An incomplete snapshot has no Nodes and no reports of speakers, and the fields below
-	// are empty.
+	// Complete is false with MetalLB's RBAC roles or CRDs. An incomplete snapshot has no Nodes and
+	// no reports of speakers, and the fields below are empty.
 	Complete bool
 	// Ready is true for each Node that is ready. Speakers is true for each Node that runs a speaker.
 	Ready, Speakers map[lb.NodeName]bool
@@ -42,7 +46,8 @@ type Snapshot struct {
 	View    plan.View
 }
 
-// isOutdatedBy reports whether the configuration has to be parsed again because of new surroundings, although no object was edited.
+// isOutdatedBy reports whether the configuration has to be parsed again because of new
+// surroundings, although no object was edited.
 func (s *Snapshot) isOutdatedBy(now config.Objects) bool {
 	switch {
 	case now.APIAddressesUnknown != s.Objects.APIAddressesUnknown:
@@ -66,7 +71,8 @@ func (s *Snapshot) addNodes(nodes []corev1.Node, states []v1beta1.ConfigurationS
 	s.Sessions = outlook.SessionsOf(sessions)
 }
 
-// addPlanner sets the planner. It reuses the previous planner unless an input of the condition Announced has changed.
+// addPlanner sets the planner. It reuses the previous planner unless an input of the condition
+// Announced has changed.
 func (s *Snapshot) addPlanner(before *Snapshot) {
 	var sessions []v1beta1.BGPSessionStateStatus
 	for _, byNode := range s.Sessions {
@@ -106,7 +112,8 @@ func (s *Snapshot) UsesNodes() bool {
 	return slices.ContainsFunc(s.Config.Pools, func(p lb.Pool) bool { return p.Nodes != nil })
 }
 
-// AllocationProblems returns the problems that the controller reports: those of IPAddressPools and L2Advertisements. Speakers report the rest.
+// AllocationProblems returns the problems that the controller reports: those of IPAddressPools and
+// L2Advertisements. Speakers report the rest.
 func (s *Snapshot) AllocationProblems() []lb.Problem {
 	return slices.DeleteFunc(slices.Clone(s.Problems), func(p lb.Problem) bool {
 		return p.Object.Kind != "IPAddressPool" && p.Object.Kind != "L2Advertisement"

@@ -27,8 +27,8 @@ import (
 // snapshotPause is the pause between two snapshots while the cluster keeps changing.
 const snapshotPause = 50 * time.Millisecond
 
-// Source takes a new snapshot whenever the cluster changes. It runs on each replica, because a standby may become the leader at any time,
-// and must then know the last valid version of each object.
+// Source takes a new snapshot whenever the cluster changes. It runs on each replica, because a
+// standby may become the leader at any time, and must then know the last valid version of each object.
 type Source struct {
 	logger      log.Logger
 	cache       client.Reader
@@ -41,8 +41,9 @@ type Source struct {
 	reported    func(*v1beta1.ConfigurationState)
 	latest      atomic.Pointer[Snapshot]
 	changed     wake.Signal
-	// poolChanges counts the changes of IPAddressPools and Namespaces, which affect address assignment. otherChanges counts all other
-	// changes of the configuration. Neither counts changes in the state of nodes and sessions.
+	// poolChanges counts the changes of IPAddressPools and Namespaces, which affect address
+	// assignment. otherChanges counts all other changes of the configuration. Neither counts
+	// changes in the state of nodes and sessions.
 	poolChanges, otherChanges atomic.Uint64
 	// edited is the time at which the watch or the webhook last showed work on the configuration.
 	edited   atomic.Pointer[time.Time]
@@ -57,7 +58,8 @@ type Source struct {
 	formerMembers formerMembers
 	// unheard holds the time since which the speaker of a node has no report.
 	unheard map[lb.NodeName]time.Time
-	// outdated means that a pod for the address of the API server has appeared or disappeared since then.
+	// outdated means that a pod for the address of the API server has appeared or disappeared since
+	// then.
 	outdated atomic.Bool
 	members  memberSight
 }
@@ -72,7 +74,8 @@ type Options struct {
 	Metrics *metrics.Client
 	// Namespace has the configuration.
 	Namespace string
-	// ProtectAPIAddress stops the assignment of addresses while the address of the API server is unknown.
+	// ProtectAPIAddress stops the assignment of addresses while the address of the API server is
+	// unknown.
 	ProtectAPIAddress bool
 }
 
@@ -87,8 +90,9 @@ func NewSource(o Options) *Source {
 // Latest returns the latest snapshot, or nil before the first one.
 func (s *Source) Latest() *Snapshot { return s.latest.Load() }
 
-// BeforePublishing adds a function that gets each snapshot before Latest returns it. A feature derives its own state there, which is then never
-// older than the latest snapshot. The function must not block.
+// BeforePublishing adds a function that gets each snapshot before Latest returns it. A feature
+// derives its own state there, which is then never older than the latest snapshot. The function
+// must not block.
 func (s *Source) BeforePublishing(observe func(*Snapshot)) {
 	s.observers = append(s.observers, observe)
 }
@@ -96,10 +100,12 @@ func (s *Source) BeforePublishing(observe func(*Snapshot)) {
 // Subscribe adds functions that are called after each new snapshot. They must not block.
 func (s *Source) Subscribe(taken ...func()) { s.subscribers = append(s.subscribers, taken...) }
 
-// OnState sets the function that gets each new version of a ConfigurationState at once, without a snapshot. It must not block.
+// OnState sets the function that gets each new version of a ConfigurationState at once, without a
+// snapshot. It must not block.
 func (s *Source) OnState(changed func(*v1beta1.ConfigurationState)) { s.reported = changed }
 
-// HasCurrentPools reports whether the watch has shown no change of a pool or a Namespace since a snapshot was read.
+// HasCurrentPools reports whether the watch has shown no change of a pool or a Namespace since a
+// snapshot was read.
 func (s *Source) HasCurrentPools(taken *Snapshot) bool {
 	return taken.poolChanges == s.poolChanges.Load()
 }
@@ -143,13 +149,15 @@ func (s *Source) Start(ctx context.Context) error {
 type sight int
 
 const (
-	// seesPools is the sight with MetalLB's roles, and seesPeers the one with Herald's roles and MetalLB's CRDs.
+	// seesPools is the sight with MetalLB's roles, and seesPeers the one with Herald's roles and
+	// MetalLB's CRDs.
 	seesPools sight = iota
 	seesPeers
 	seesAll
 )
 
-// awaitSight sends the present sight, and each better one. It takes the permission to list ServiceL2Statuses as the sign of Herald's roles.
+// awaitSight sends the present sight, and each better one. It takes the permission to list
+// ServiceL2Statuses as the sign of Herald's roles.
 func (s *Source) awaitSight(ctx context.Context, permitted chan<- sight) {
 	if !kube.AwaitReadable(ctx, s.stored, s.namespace, func() { permitted <- seesPools }, &v1beta1.ServiceL2StatusList{}) {
 		return
@@ -159,7 +167,8 @@ func (s *Source) awaitSight(ctx context.Context, permitted chan<- sight) {
 	}
 }
 
-// watch starts to watch the given kinds, and waits while a CRD is missing. No snapshot is published during the wait, and Services keep their addresses.
+// watch starts to watch the given kinds, and waits while a CRD is missing. No snapshot is published
+// during the wait, and Services keep their addresses.
 func (s *Source) watch(ctx context.Context, kinds []client.Object) error {
 	missing := func(err error) {
 		level.Error(s.logger).Log("msg", "cannot assign addresses: a CRD is missing", "error", err)
@@ -178,7 +187,8 @@ func (s *Source) watch(ctx context.Context, kinds []client.Object) error {
 	return nil
 }
 
-// Note handles a change of a watched object. It triggers a new snapshot, unless the change is only the heartbeat of a Node.
+// Note handles a change of a watched object. It triggers a new snapshot, unless the change is only
+// the heartbeat of a Node.
 func (s *Source) Note(before, now client.Object) {
 	if state, ok := now.(*v1beta1.ConfigurationState); ok && s.reported != nil {
 		s.reported(state)
@@ -225,7 +235,8 @@ func equalNodes(a, b *corev1.Node) bool {
 	return equality.Semantic.DeepEqual(a.Spec, b.Spec) && equality.Semantic.DeepEqual(a.Status, b.Status)
 }
 
-// Read publishes a snapshot of the cache. Start calls it after each change; it must not run twice at once.
+// Read publishes a snapshot of the cache. Start calls it after each change; it must not run twice
+// at once.
 func (s *Source) Read(ctx context.Context, complete bool) error {
 	s.complete = complete
 	poolChanges, otherChanges := s.poolChanges.Load(), s.otherChanges.Load()
@@ -297,9 +308,10 @@ func (s *Source) ProblemMetrics() map[string]int {
 	return out
 }
 
-// Objects returns the configuration of the latest snapshot. If the configuration has changed since that snapshot, Objects reads the cache,
-// because waiting for the next snapshot would slow down "kubectl apply". If "fresh" is true, Objects reads from the API server. The webhook sets
-// "fresh" before it denies a change.
+// Objects returns the configuration of the latest snapshot. If the configuration has changed since
+// that snapshot, Objects reads the cache, because waiting for the next snapshot would slow down
+// "kubectl apply". If "fresh" is true, Objects reads from the API server. The webhook sets "fresh"
+// before it denies a change.
 func (s *Source) Objects(ctx context.Context, fresh bool) (config.Objects, error) {
 	s.edited.Store(new(time.Now()))
 	latest := s.latest.Load()

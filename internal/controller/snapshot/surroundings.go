@@ -12,13 +12,16 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// lookPause limits how often the addresses of the control plane are read, and lookTimeout how long that may delay a snapshot.
+// lookPause limits how often the addresses of the control plane are read, and lookTimeout how long
+// that may delay a snapshot.
 const lookPause, lookTimeout = 10 * time.Second, time.Second
 
-// longestLook limits the timeout, which doubles while new addresses wait for a slow API server. With a fixed timeout, they could wait forever.
+// longestLook limits the timeout, which doubles while new addresses wait for a slow API server.
+// With a fixed timeout, they could wait forever.
 const longestLook = 16 * time.Second
 
-// look returns the surroundings. It reads the addresses of the control plane only after a change, such as a new node or pool.
+// look returns the surroundings. It reads the addresses of the control plane only after a change,
+// such as a new node or pool.
 func (s *Source) look(ctx context.Context, edited bool, next *Snapshot) config.Surroundings {
 	outdated := s.outdated.Swap(false)
 	if outdated || edited && time.Since(s.looked) >= lookPause {

@@ -28,15 +28,18 @@ import (
 // ConvertedCRD needs the webhook to convert between the two versions of BGPPeer.
 const ConvertedCRD = "bgppeers.metallb.io"
 
-// fieldManager owns only the caBundles in that CRD and in the ValidatingWebhookConfiguration. This avoids conflicts with the tool that manages their other fields.
+// fieldManager owns only the caBundles in that CRD and in the ValidatingWebhookConfiguration. This
+// avoids conflicts with the tool that manages their other fields.
 const fieldManager = "herald-certificates"
 
-// checkPeriod is how often a replica reads the Secret and the caBundles if it may not watch them. Another replica may have renewed the
-// certificate, and a user may have deleted the Secret or a caBundle.
+// checkPeriod is how often a replica reads the Secret and the caBundles if it may not watch them.
+// Another replica may have renewed the certificate, and a user may have deleted the Secret or a
+// caBundle.
 const checkPeriod = 5 * time.Second
 
-// Certificates manages the certificate of the webhook server. It serves the certificate, and stores it in a Secret that all replicas share.
-// It also writes the CA into the caBundle of each object that refers to the server. Every replica does this; optimistic locking resolves conflicts.
+// Certificates manages the certificate of the webhook server. It serves the certificate, and stores
+// it in a Secret that all replicas share. It also writes the CA into the caBundle of each object
+// that refers to the server. Every replica does this; optimistic locking resolves conflicts.
 type Certificates struct {
 	logger log.Logger
 	// client reads from the API server and not from a cache.
@@ -51,19 +54,22 @@ type Certificates struct {
 	denied atomic.Bool // RBAC does not allow the controller to manage certificates
 }
 
-// Guard limits how often Herald restores an object that another program keeps changing: see [status.Guard].
+// Guard limits how often Herald restores an object that another program keeps changing: see
+// [status.Guard].
 type Guard interface {
 	Write(ctx context.Context, c status.Change, write func() (status.Outcome, error)) (wait time.Duration, err error)
 }
 
-// NewCertificates returns the Certificates for the server behind a Service. The client must not read from a cache.
+// NewCertificates returns the Certificates for the server behind a Service. The client must not
+// read from a cache.
 func NewCertificates(l log.Logger, c client.WithWatch, secret, service types.NamespacedName, configuration string, guard Guard) *Certificates {
 	return &Certificates{logger: l, client: c, secret: secret, service: service, configuration: configuration, guard: guard}
 }
 
 var (
 	errNoCertificate = errors.New("the webhook has no certificate yet")
-	// errContested means that another program keeps changing the Secret or a caBundle. The server keeps its certificate in the meantime.
+	// errContested means that another program keeps changing the Secret or a caBundle. The server
+	// keeps its certificate in the meantime.
 	errContested = errors.New("another program keeps changing the Secret or a caBundle")
 )
 
@@ -75,8 +81,9 @@ func (c *Certificates) Get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	return nil, errNoCertificate
 }
 
-// Ready is a readiness check: a replica must have a certificate before the API server calls it. A replica without the
-// permission to manage certificates may never get a certificate, and counts as ready anyway.
+// Ready is a readiness check: a replica must have a certificate before the API server calls it. A
+// replica without the permission to manage certificates may never get a certificate, and counts as
+// ready anyway.
 func (c *Certificates) Ready(*http.Request) error {
 	if c.served.Load() == nil && !c.denied.Load() {
 		return errNoCertificate
@@ -116,8 +123,9 @@ func (c *Certificates) Start(ctx context.Context) error {
 		access.Named(c.client, &apiextensionsv1.CustomResourceDefinitionList{}, types.NamespacedName{Name: ConvertedCRD}))
 }
 
-// update reads or renews the certificate, adds its CA to the webhook configuration, and then serves the certificate. Until the API server
-// trusts the new CA, the webhook server keeps the previous certificate, if there is one.
+// update reads or renews the certificate, adds its CA to the webhook configuration, and then serves
+// the certificate. Until the API server trusts the new CA, the webhook server keeps the previous
+// certificate, if there is one.
 func (c *Certificates) update(ctx context.Context) error {
 	stored, err := c.credentials(ctx)
 	if err != nil {
@@ -169,7 +177,8 @@ func (c *Certificates) credentials(ctx context.Context) (credentials, error) {
 	}
 }
 
-// writeCABundle writes the CA certificates into all objects that tell the API server to call this Service.
+// writeCABundle writes the CA certificates into all objects that tell the API server to call this
+// Service.
 func (c *Certificates) writeCABundle(ctx context.Context, ca []byte) error {
 	var denied, contested error
 	for _, write := range []func(context.Context, []byte) error{c.trustReviews, c.trustConversions} {
@@ -203,8 +212,9 @@ func (c *Certificates) trustReviews(ctx context.Context, ca []byte) error {
 	if !changed {
 		return nil
 	}
-	// Do not use server-side apply: Herald would then own the caBundle of each webhook. After a Helm 4 rollback to a chart that names a
-	// webhook differently, the old entry would remain with only its caBundle, and the API server would reject that entry as incomplete.
+	// Do not use server-side apply: Herald would then own the caBundle of each webhook. After a
+	// Helm 4 rollback to a chart that names a webhook differently, the old entry would remain with
+	// only its caBundle, and the API server would reject that entry as incomplete.
 	return c.restoreCABundle(ctx, stored, ca, func() error {
 		return c.client.Patch(ctx, stored, client.StrategicMergeFrom(before), client.FieldOwner(fieldManager))
 	})
@@ -226,14 +236,16 @@ func (c *Certificates) trustConversions(ctx context.Context, ca []byte) error {
 	}
 	webhook := applycrdv1.WebhookConversion().WithClientConfig(applycrdv1.WebhookClientConfig().WithCABundle(ca...))
 	spec := applycrdv1.CustomResourceDefinitionSpec().WithConversion(applycrdv1.CustomResourceConversion().WithWebhook(webhook))
-	// The UID makes the request fail if the CRD was deleted in the meantime. Without the UID, the request would try to create the CRD.
+	// The UID makes the request fail if the CRD was deleted in the meantime. Without the UID, the
+	// request would try to create the CRD.
 	wanted := applycrdv1.CustomResourceDefinition(stored.Name).WithUID(stored.UID).WithSpec(spec)
 	return c.restoreCABundle(ctx, stored, ca, func() error {
 		return c.client.Apply(ctx, wanted, client.FieldOwner(fieldManager), client.ForceOwnership)
 	})
 }
 
-// read reads a cluster-scoped object. A missing object is not an error: it means that the cluster does not use the webhook.
+// read reads a cluster-scoped object. A missing object is not an error: it means that the cluster
+// does not use the webhook.
 func (c *Certificates) read(ctx context.Context, name string, object client.Object) (found bool, err error) {
 	err = c.client.Get(ctx, types.NamespacedName{Name: name}, object)
 	if apierrors.IsNotFound(err) {

@@ -40,8 +40,8 @@ var (
 	forbidden = apierrors.NewForbidden(schema.GroupResource{Resource: "secrets"}, secretName.Name, nil)
 )
 
-// apiServer is an in-memory API server. Its webhook configuration has two webhooks: Herald's and that of another program. It also has
-// MetalLB's CRD for BGPPeers.
+// apiServer is an in-memory API server. Its webhook configuration has two webhooks: Herald's and
+// that of another program. It also has MetalLB's CRD for BGPPeers.
 type apiServer struct {
 	client.WithWatch
 	t      *testing.T
@@ -318,7 +318,8 @@ func TestAContestedObjectIsNotRestoredImmediately(t *testing.T) {
 	a.wantTrusted(c)
 }
 
-// Unlike Herald, MetalLB stores the private key of its CA in the Secret. The renewal must remove that key.
+// Unlike Herald, MetalLB stores the private key of its CA in the Secret. The renewal must remove
+// that key.
 func TestTheCertificateOfMetalLBIsUsedUntilItsRenewal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAPIServer(t)
@@ -384,7 +385,8 @@ func TestARenewedCertificateWaitsForAContestedCABundle(t *testing.T) {
 	}
 }
 
-// If Herald may not write the caBundle, the user has to copy the CA there from the Secret. Herald does not wait for the user.
+// If Herald may not write the caBundle, the user has to copy the CA there from the Secret. Herald
+// does not wait for the user.
 func TestARenewedCertificateIsServedWithoutPermissionToWriteTheCABundle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAPIServer(t)

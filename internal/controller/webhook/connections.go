@@ -13,24 +13,29 @@ import (
 const (
 	// maxConnections is how many open connections one client may have.
 	maxConnections = 250
-	// idleTime is how long a connection without requests stays open. Go's HTTP client uses the same timeout.
+	// idleTime is how long a connection without requests stays open. Go's HTTP client uses the same
+	// timeout.
 	idleTime = 90 * time.Second
-	// acceptRate is how many connections are accepted per second. acceptBurst is how many are accepted before this limit applies.
+	// acceptRate is how many connections are accepted per second. acceptBurst is how many are
+	// accepted before this limit applies.
 	acceptRate  = 220
 	acceptBurst = 1000
-	// maxWaiting is how many connections may wait to be accepted. Linux allows thousands by default: during a flood, a request
-	// from the API server would time out behind the waiting connections.
+	// maxWaiting is how many connections may wait to be accepted. Linux allows thousands by
+	// default: during a flood, a request from the API server would time out behind the waiting
+	// connections.
 	maxWaiting = 256
 	// handshakeCost is the CPU time of a TLS handshake in milliseconds.
 	handshakeCost = 3
 )
 
-// connections is a listener that limits the number of connections per client, and the CPU time of TLS handshakes.
+// connections is a listener that limits the number of connections per client, and the CPU time of
+// TLS handshakes.
 type connections struct {
 	net.Listener
 	accepts *rate.Limiter
 	limits  *limits
-	// The field "open" counts the open connections of each client. A hash of the client's address selects the entry, as in limits.clients.
+	// The field "open" counts the open connections of each client. A hash of the client's address
+	// selects the entry, as in limits.clients.
 	open [clientSlots]slots
 }
 
@@ -49,7 +54,8 @@ func listen(ctx context.Context, address string) (*connections, error) {
 	return c, nil
 }
 
-// Accept returns the next connection. If a client already has maxConnections connections, Accept closes the new one.
+// Accept returns the next connection. If a client already has maxConnections connections, Accept
+// closes the new one.
 func (c *connections) Accept() (net.Conn, error) {
 	for {
 		_ = c.accepts.Wait(context.Background())
@@ -67,7 +73,8 @@ func (c *connections) Accept() (net.Conn, error) {
 	}
 }
 
-// connection delays its first read, which starts the TLS handshake, until the CPU limit allows a handshake.
+// connection delays its first read, which starts the TLS handshake, until the CPU limit allows a
+// handshake.
 type connection struct {
 	net.Conn
 	limits *limits

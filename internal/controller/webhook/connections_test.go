@@ -90,8 +90,8 @@ func TestAFloodOfHandshakesHardlyDelaysOtherClients(t *testing.T) {
 	})
 }
 
-// Without a limit, the kernel would queue thousands of connections that a flooding client closed long ago. A connection from the
-// API server would have to wait behind them.
+// Without a limit, the kernel would queue thousands of connections that a flooding client closed
+// long ago. A connection from the API server would have to wait behind them.
 func TestFewConnectionsWaitToBeAccepted(t *testing.T) {
 	l, err := listen(t.Context(), "127.0.0.1:0")
 	if err != nil {

@@ -10,12 +10,14 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// conversionPath is the URL path of the conversion webhook in the CRD of BGPPeers. It is the same as in MetalLB.
+// conversionPath is the URL path of the conversion webhook in the CRD of BGPPeers. It is the same
+// as in MetalLB.
 const conversionPath = "/convert"
 
 // serveConversion converts BGPPeers between v1beta1 and v1beta2 for the API server:
 // https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definition-versioning/#webhook-conversion
-// The ConversionReview itself can be v1 or v1beta1, which have the same fields. The response has the version of the request.
+// The ConversionReview itself can be v1 or v1beta1, which have the same fields. The response has
+// the version of the request.
 func serveConversion(w http.ResponseWriter, r *http.Request) {
 	var review apiextensionsv1.ConversionReview
 	if err := json.NewDecoder(r.Body).Decode(&review); err != nil || review.Request == nil {
@@ -42,7 +44,8 @@ func convert(request *apiextensionsv1.ConversionRequest) *apiextensionsv1.Conver
 	return response
 }
 
-// withVersion returns the object with another apiVersion. Both versions have the same fields, so nothing else changes.
+// withVersion returns the object with another apiVersion. Both versions have the same fields, so
+// nothing else changes.
 func withVersion(object []byte, version string) ([]byte, error) {
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(object, &fields); err != nil {

@@ -26,17 +26,20 @@ const (
 
 // credentials are the content of the Secret, PEM-encoded.
 type credentials struct {
-	// ca holds the CA certificates that the API server trusts. The current CA has signed the server certificate. The previous CA is included
-	// because another replica may still serve the previous server certificate.
+	// ca holds the CA certificates that the API server trusts. The current CA has signed the server
+	// certificate. The previous CA is included because another replica may still serve the previous
+	// server certificate.
 	ca []byte
 	// certificate is the server certificate, and key its private key.
 	certificate, key []byte
 }
 
-// renewed returns c if its certificate is valid for the DNS name and not due for renewal. Otherwise, it returns new credentials.
-// Each CA signs only one certificate, so the CA's private key does not have to be stored.
+// renewed returns c if its certificate is valid for the DNS name and not due for renewal.
+// Otherwise, it returns new credentials. Each CA signs only one certificate, so the CA's private
+// key does not have to be stored.
 func (c credentials) renewed(name string) (credentials, error) {
-	// Check the current time, too: a certificate is not valid yet if it was created while the clock was ahead.
+	// Check the current time, too: a certificate is not valid yet if it was created while the clock
+	// was ahead.
 	if c.verify(name, time.Now()) == nil && c.verify(name, time.Now().Add(renewal)) == nil {
 		return c, nil
 	}
@@ -52,7 +55,8 @@ func (c credentials) renewed(name string) (credentials, error) {
 	return credentials{ca, certificate, key}, err
 }
 
-// verify returns an error if a client that trusts the CA certificates would reject the server certificate at the given time.
+// verify returns an error if a client that trusts the CA certificates would reject the server
+// certificate at the given time.
 func (c credentials) verify(name string, at time.Time) error {
 	pair, err := tls.X509KeyPair(c.certificate, c.key)
 	if err != nil {
@@ -66,7 +70,8 @@ func (c credentials) verify(name string, at time.Time) error {
 	return err
 }
 
-// previousCA returns the current CA certificate, which becomes the previous CA after a renewal. It returns nil if that certificate has expired.
+// previousCA returns the current CA certificate, which becomes the previous CA after a renewal. It
+// returns nil if that certificate has expired.
 func (c credentials) previousCA() []*x509.Certificate {
 	cas, err := cert.ParseCertsPEM(c.ca)
 	if err != nil || time.Now().After(cas[0].NotAfter) {
@@ -83,7 +88,8 @@ func credentialsIn(s *corev1.Secret) credentials {
 	return credentials{ca: s.Data[keyCA], certificate: s.Data[corev1.TLSCertKey], key: s.Data[corev1.TLSPrivateKeyKey]}
 }
 
-// putInto writes the credentials into the Secret. It removes the CA's private key, which MetalLB stores there.
+// putInto writes the credentials into the Secret. It removes the CA's private key, which MetalLB
+// stores there.
 func (c credentials) putInto(s *corev1.Secret) {
 	if s.Data == nil {
 		s.Data = map[string][]byte{}

@@ -14,8 +14,8 @@ func threadTime() time.Duration {
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
-// limitWaiting limits how many connections may wait until the program accepts them. The kernel ignores further connection
-// attempts, and the clients retry after a second.
+// limitWaiting limits how many connections may wait until the program accepts them. The kernel
+// ignores further connection attempts, and the clients retry after a second.
 func limitWaiting(l *net.TCPListener, limit int) error {
 	socket, err := l.SyscallConn()
 	if err != nil {

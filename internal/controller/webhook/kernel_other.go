@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// These functions are stubs: the only program for systems other than Linux is the plugin "kubectl herald", which serves no webhook requests.
+// These functions are stubs: the only program for systems other than Linux is the plugin
+// "kubectl herald", which serves no webhook requests.
 
 func threadTime() time.Duration { return 0 }
 

@@ -19,7 +19,8 @@ type kind struct {
 	version string
 	// decode parses the JSON that the API server sends.
 	decode func(raw []byte) (client.Object, error)
-	// replaceAll returns a copy of o with new versions of objects, by name. If a new version is nil, the copy omits that object.
+	// replaceAll returns a copy of o with new versions of objects, by name. If a new version is
+	// nil, the copy omits that object.
 	replaceAll func(o config.Objects, versions map[string]client.Object) config.Objects
 }
 
@@ -27,7 +28,8 @@ func (k kind) replace(o config.Objects, name string, with client.Object) config.
 	return k.replaceAll(o, map[string]client.Object{name: with})
 }
 
-// kinds lists all kinds of configuration objects. The API server converts a BGPPeer of v1beta1 to v1beta2 before it calls the webhook
+// kinds lists all kinds of configuration objects. The API server converts a BGPPeer of v1beta1 to
+// v1beta2 before it calls the webhook
 // (https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/#matching-requests-matchpolicy).
 var kinds = []kind{
 	kindOf("IPAddressPool", "v1beta1", func(o *config.Objects) *[]v1beta1.IPAddressPool { return &o.Pools }),

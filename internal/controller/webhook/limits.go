@@ -16,31 +16,36 @@ import (
 const (
 	// maxRequests is how many requests are reviewed at the same time.
 	maxRequests = 4
-	// clientRequests is how many requests from one client are read or reviewed at the same time. All clients share the CPU limit, so a
-	// higher value would let one client delay the others.
+	// clientRequests is how many requests from one client are read or reviewed at the same time.
+	// All clients share the CPU limit, so a higher value would let one client delay the others.
 	clientRequests = 2
 	// maxSize is the largest request in bytes, as in controller-runtime.
 	maxSize = 7 << 20
 	// readTime is the timeout for reading the body of a request.
 	readTime = 2 * time.Second
-	// maxTime is the timeout for a request, including the time that it waits for other requests. The API server waits for 5 s
-	// (timeoutSeconds in config/webhook/webhook.yaml), or for 10 s if that field is not set.
+	// maxTime is the timeout for a request, including the time that it waits for other requests.
+	// The API server waits for 5 s (timeoutSeconds in config/webhook/webhook.yaml), or for 10 s if
+	// that field is not set.
 	maxTime = 10 * time.Second
-	// These shares are the milliseconds of CPU time per second that TLS handshakes, reviews and conversions may use on
-	// average. Together, and including the HTTP overhead, they use less than a tenth of a core.
+	// These shares are the milliseconds of CPU time per second that TLS handshakes, reviews and
+	// conversions may use on average. Together, and including the HTTP overhead, they use less than
+	// a tenth of a core.
 	handshakeShare  = 30
 	reviewShare     = 12
 	conversionShare = 20
-	// cpuBurst is the CPU time in milliseconds that handshakes, reviews and conversions may each use in a burst.
+	// cpuBurst is the CPU time in milliseconds that handshakes, reviews and conversions may each
+	// use in a burst.
 	cpuBurst = 1500
 	// clientSlots is the number of groups into which clients are hashed. Each group has its own limits.
 	clientSlots = 256
 )
 
-// limits holds the limits that protect the controller from clients other than the API server. Every pod can reach the webhook.
+// limits holds the limits that protect the controller from clients other than the API server. Every
+// pod can reach the webhook.
 type limits struct {
 	requests slots
-	// The field "clients" limits the requests of each client, so that no client can delay the API server. The index is a hash of the client's address.
+	// The field "clients" limits the requests of each client, so that no client can delay the API
+	// server. The index is a hash of the client's address.
 	clients [clientSlots]slots
 	seed    maphash.Seed
 	cpu     *rate.Limiter // its tokens are milliseconds
@@ -71,8 +76,9 @@ func (s slots) take(ctx context.Context) bool {
 
 func (s slots) release() { <-s }
 
-// handler makes each request wait for a free slot and for CPU time, and cancels the request's context after maxTime. A request that
-// arrives slowly delays only other requests from the same client.
+// handler makes each request wait for a free slot and for CPU time, and cancels the request's
+// context after maxTime. A request that arrives slowly delays only other requests from the same
+// client.
 func (l *limits) handler(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithTimeout(r.Context(), maxTime)
@@ -132,7 +138,8 @@ func (l *limits) slotOf(client string) int {
 	return int(maphash.String(l.seed, host) % clientSlots)
 }
 
-// awaitHandshake waits until the CPU limit allows a TLS handshake. It returns an error if that would take too long.
+// awaitHandshake waits until the CPU limit allows a TLS handshake. It returns an error if that
+// would take too long.
 func (l *limits) awaitHandshake(client int) error {
 	ctx, cancel := context.WithTimeout(context.Background(), maxTime)
 	defer cancel()
@@ -143,7 +150,8 @@ func (l *limits) awaitHandshake(client int) error {
 	return l.cpu.WaitN(ctx, handshakeCost)
 }
 
-// read returns the body of a request. If the connection does not support deadlines, as in tests, there is no timeout.
+// read returns the body of a request. If the connection does not support deadlines, as in tests,
+// there is no timeout.
 func read(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	connection := http.NewResponseController(w)
 	_ = connection.SetReadDeadline(time.Now().Add(readTime))
@@ -154,9 +162,10 @@ func read(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	return body, err
 }
 
-// compute calls f, and counts the CPU time that f uses, plus a millisecond for the cost of the connection. If earlier calls have used too much CPU
-// time, compute waits first. It returns false if ctx would end during that wait. It does not count wall-clock time: on a busy node,
-// f takes longer, so the API server's reviews would reach the limit too early.
+// compute calls f, and counts the CPU time that f uses, plus a millisecond for the cost of the
+// connection. If earlier calls have used too much CPU time, compute waits first. It returns false
+// if ctx would end during that wait. It does not count wall-clock time: on a busy node, f takes
+// longer, so the API server's reviews would reach the limit too early.
 func (l *limits) compute(ctx context.Context, f func()) bool {
 	if l.cpu.Wait(ctx) != nil {
 		return false

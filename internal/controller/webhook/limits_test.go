@@ -180,7 +180,8 @@ func TestAllCPUTimeOfARequestCounts(t *testing.T) {
 	}
 }
 
-// If the check for overlaps compared every pair of ranges, a single request would occupy a core for minutes.
+// If the check for overlaps compared every pair of ranges, a single request would occupy a core for
+// minutes.
 func TestPoolsWithManyRanges(t *testing.T) {
 	const ranges = 50_000
 	for name, item := range map[string]func(i int) string{

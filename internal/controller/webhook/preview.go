@@ -13,14 +13,16 @@ import (
 
 // Preview holds the response that the webhook would give to a change.
 type Preview struct {
-	// After is the configuration after the change. If there are denials, it is the unchanged configuration.
+	// After is the configuration after the change. If there are denials, it is the unchanged
+	// configuration.
 	After             config.Objects
 	Denials, Warnings []string
 }
 
-// NewPreview reviews a new version of a configuration object, or the object's deletion if the version is nil. Unlike the webhook, it
-// does not warn about Services that lose their addresses, about pools that may not work, nor about names that refer to nothing:
-// a later object of the same input can repair them.
+// NewPreview reviews a new version of a configuration object, or the object's deletion if the
+// version is nil. Unlike the webhook, it does not warn about Services that lose their addresses,
+// about pools that may not work, nor about names that refer to nothing: a later object of the same
+// input can repair them.
 func NewPreview(objects config.Objects, ref lb.ObjectRef, namespace string, version json.RawMessage) (Preview, error) {
 	if ref.Namespace != namespace {
 		return Preview{After: objects, Denials: []string{fmt.Sprintf("%s: %s", ref, wrongNamespace(namespace))}}, nil
@@ -36,7 +38,8 @@ func NewPreview(objects config.Objects, ref lb.ObjectRef, namespace string, vers
 	return Preview{After: r.objects, Warnings: append(r.warnings(), r.overlaps()...)}, nil
 }
 
-// NewJointPreview reviews many versions at the cost of one review. It finds only the problems of the final configuration, and gives no warnings.
+// NewJointPreview reviews many versions at the cost of one review. It finds only the problems of
+// the final configuration, and gives no warnings.
 func NewJointPreview(objects config.Objects, namespace string, versions map[lb.ObjectRef]json.RawMessage) (Preview, error) {
 	out := Preview{After: objects}
 	byKind := map[string]map[string]client.Object{}

@@ -8,8 +8,9 @@ import (
 	"github.com/herald-lb/herald/internal/config"
 )
 
-// withReferences adds a placeholder for each missing BFDProfile, Secret and community alias that the objects refer to, because users may
-// create the missing object later. Secrets are always placeholders, because the controller may lack the permission to read them.
+// withReferences adds a placeholder for each missing BFDProfile, Secret and community alias that
+// the objects refer to, because users may create the missing object later. Secrets are always
+// placeholders, because the controller may lack the permission to read them.
 func withReferences(o config.Objects) config.Objects {
 	o = o.WithPlaceholderSecrets()
 	o.BFDProfiles = slices.Clone(o.BFDProfiles)
@@ -25,7 +26,8 @@ func withReferences(o config.Objects) config.Objects {
 	return o
 }
 
-// missingAliases returns one Community. It has a placeholder for each undefined alias that a BGPAdvertisement uses.
+// missingAliases returns one Community. It has a placeholder for each undefined alias that a
+// BGPAdvertisement uses.
 func missingAliases(o config.Objects) v1beta1.Community {
 	defined := map[string]bool{}
 	for i := range o.Communities {

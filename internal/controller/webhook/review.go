@@ -28,8 +28,9 @@ type review struct {
 	denials []string
 }
 
-// newReview parses the configuration before and after the change, in the same way as the controller and the speakers. It ignores problems
-// that existed before the change. It also ignores references to missing objects, because objects may be applied in any order.
+// newReview parses the configuration before and after the change, in the same way as the controller
+// and the speakers. It ignores problems that existed before the change. It also ignores references
+// to missing objects, because objects may be applied in any order.
 func newReview(objects config.Objects, c change) review {
 	r := review{change: c, former: objects, objects: c.kind.replace(objects, c.name, c.object)}
 	var keeper config.Keeper
@@ -72,7 +73,8 @@ func (r review) refusedNodeAddresses() []string {
 	return []string{lb.Problem{Object: ref, Field: "spec.nodeAddresses", Message: after.Nodes.Refusal}.String()}
 }
 
-// withoutField clears Problem.Field. Otherwise, an old problem would count as new after the invalid item has moved within its list.
+// withoutField clears Problem.Field. Otherwise, an old problem would count as new after the invalid
+// item has moved within its list.
 func withoutField(p lb.Problem) lb.Problem {
 	p.Field = ""
 	return p
@@ -86,8 +88,8 @@ func (r review) ownDenials() []string {
 	return []string{fmt.Sprintf("%s %s conflicts with other objects, which you are not permitted to read", r.kind.name, r.name)}
 }
 
-// profileInUse denies the deletion of a BFDProfile that a BGPPeer uses. The peer would lose its BFD session when a speaker
-// restarts.
+// profileInUse denies the deletion of a BFDProfile that a BGPPeer uses. The peer would lose its BFD
+// session when a speaker restarts.
 func (r review) profileInUse() []string {
 	if r.kind.name != "BFDProfile" {
 		return nil

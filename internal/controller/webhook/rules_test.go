@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// The webhook has to find these mistakes, because the CRDs have no validation rules for them. On lists of unlimited length, such rules
-// would exceed the API server's cost limit.
+// The webhook has to find these mistakes, because the CRDs have no validation rules for them. On
+// lists of unlimited length, such rules would exceed the API server's cost limit.
 func TestMistakesInsideOneObject(t *testing.T) {
 	const (
 		pool   = "IPAddressPool p: {addresses: [192.0.2.0/24], serviceAllocation: "

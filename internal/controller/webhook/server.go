@@ -17,17 +17,20 @@ import (
 
 // ServerOptions are the TLS settings of the server.
 type ServerOptions struct {
-	// Certificates provides the certificate. If it is nil, the server reads tls.crt and tls.key from CertDir.
+	// Certificates provides the certificate. If it is nil, the server reads tls.crt and tls.key
+	// from CertDir.
 	Certificates *Certificates
 	CertDir      string
-	// ClientCA is the path of a file with the CA certificates of clients. If the path is empty, clients are not verified.
+	// ClientCA is the path of a file with the CA certificates of clients. If the path is empty,
+	// clients are not verified.
 	ClientCA string
 	HTTP2    bool
 	// Restrict sets the permitted versions, cipher suites and protocols.
 	Restrict func(*tls.Config)
 }
 
-// server adds a connection limit to controller-runtime's webhook server. Any pod in the cluster can connect to the webhook and could flood it.
+// server adds a connection limit to controller-runtime's webhook server. Any pod in the cluster can
+// connect to the webhook and could flood it.
 type server struct {
 	*webhook.DefaultServer
 	settings *tls.Config

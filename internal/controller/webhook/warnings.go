@@ -26,7 +26,8 @@ func (r review) ownWarnings() []string {
 	return slices.Concat(r.rangeWarnings(), r.ignoredFields(), r.unclearBFDKind(), r.anyGateway())
 }
 
-// restarts warns if the change restarts BGP sessions. "kubectl herald plan" predicts that for its whole input, so a [Preview] lacks it.
+// restarts warns if the change restarts BGP sessions. "kubectl herald plan" predicts that for its
+// whole input, so a [Preview] lacks it.
 func (r review) restarts() (out []string) {
 	before := config.Peering{Peers: r.before.Peers, Nodes: r.former.Nodes}
 	after := config.Peering{Peers: r.after.Peers, Nodes: r.objects.Nodes}
@@ -38,7 +39,8 @@ func (r review) restarts() (out []string) {
 	return out
 }
 
-// anyGateway warns if defaultGateway.within excludes no gateway of an IP family, and no password makes up for that.
+// anyGateway warns if defaultGateway.within excludes no gateway of an IP family, and no password
+// makes up for that.
 func (r review) anyGateway() (out []string) {
 	peer, ok := r.object.(*v1beta2.BGPPeer)
 	if !ok || peer.Spec.DefaultGateway == nil || peer.Spec.Password != "" || peer.Spec.PasswordSecret.Name != "" {
@@ -53,7 +55,8 @@ func (r review) anyGateway() (out []string) {
 	return out
 }
 
-// unclearBFDKind warns if routers differ in the kind of BFD that they use with the peer. Herald cannot tell which router it is.
+// unclearBFDKind warns if routers differ in the kind of BFD that they use with the peer. Herald
+// cannot tell which router it is.
 func (r review) unclearBFDKind() []string {
 	peer, ok := r.object.(*v1beta2.BGPPeer)
 	if !ok {
@@ -75,7 +78,8 @@ func (r review) rangeWarnings() []string {
 	return nil
 }
 
-// overlaps warns if the changed pool contains addresses that the cluster or another pool uses, or finds no addresses on the nodes.
+// overlaps warns if the changed pool contains addresses that the cluster or another pool uses, or
+// finds no addresses on the nodes.
 func (r review) overlaps() (out []string) {
 	pool := r.after.Pool(lb.PoolName(r.name))
 	if r.kind.name != "IPAddressPool" || pool == nil {
@@ -95,7 +99,8 @@ func (r review) overlaps() (out []string) {
 	return append(out, r.objects.OverlapWarnings(*pool)...)
 }
 
-// unworkablePools warns about the changed pool, and about pools that may stop working because of the change.
+// unworkablePools warns about the changed pool, and about pools that may stop working because of
+// the change.
 func (r review) unworkablePools() []string {
 	after := r.objects.CheckPools(r.after)
 	if len(after) == 0 {
@@ -108,8 +113,8 @@ func (r review) unworkablePools() []string {
 	return config.PoolWarningsAfter(r.former.CheckPools(r.before), after, named...)
 }
 
-// dangling returns the fields of the changed object that refer to nothing, and those of other objects that lose what they refer to. A deleted
-// pool has the warning about its Services instead.
+// dangling returns the fields of the changed object that refer to nothing, and those of other
+// objects that lose what they refer to. A deleted pool has the warning about its Services instead.
 func (r review) dangling() []config.Dangling {
 	if r.object == nil && r.kind.name == "IPAddressPool" {
 		return nil
@@ -133,8 +138,9 @@ func selectedPools(c lb.Config) map[lb.ObjectRef][]lb.PoolName {
 	return out
 }
 
-// poolsWithoutAdvertisement warns if the change removes the last advertisement of a pool. A new pool causes no warning:
-// most users create its advertisement right after the pool, from the same file.
+// poolsWithoutAdvertisement warns if the change removes the last advertisement of a pool. A new
+// pool causes no warning: most users create its advertisement right after the pool, from the same
+// file.
 func (r review) poolsWithoutAdvertisement() []string {
 	before := advertised(r.before)
 	after := advertised(r.after)
@@ -156,7 +162,8 @@ func advertised(c lb.Config) sets.Set[lb.PoolName] {
 	return out
 }
 
-// aggregatedRoutes warns about aggregation, because a node advertises the whole prefix if it has a ready pod for any address in the prefix.
+// aggregatedRoutes warns about aggregation, because a node advertises the whole prefix if it has a
+// ready pod for any address in the prefix.
 func (r review) aggregatedRoutes() []string {
 	for _, ad := range r.after.BGPAdvertisements {
 		if r.kind.name == "BGPAdvertisement" && ad.Name == r.name && (ad.AggregationLength < 32 || ad.AggregationLengthV6 < 128) {
@@ -176,8 +183,8 @@ func (r review) peerWithoutNode() []string {
 	return nil
 }
 
-// ignoredEchoMode warns if a change combines a multihop peer with a profile that enables echoMode. Multihop BFD sessions must not use the
-// Echo function (RFC 5883, section 3).
+// ignoredEchoMode warns if a change combines a multihop peer with a profile that enables echoMode.
+// Multihop BFD sessions must not use the Echo function (RFC 5883, section 3).
 func (r review) ignoredEchoMode() []string {
 	var peers []string
 	profile := ""
@@ -215,7 +222,8 @@ func (r review) ignoredFields() (out []string) {
 	return out
 }
 
-// lostAddresses warns about Services that lose an address because of the change. It names the Services only if the user may read them.
+// lostAddresses warns about Services that lose an address because of the change. It names the
+// Services only if the user may read them.
 func (r review) lostAddresses(ctx context.Context, cluster Cluster, user authenticationv1.UserInfo) []string {
 	if pools(r.before).Equal(pools(r.after)) {
 		return nil

@@ -23,31 +23,36 @@ import (
 
 // Cluster provides the state that a change is checked against. Its methods are called concurrently.
 type Cluster interface {
-	// Objects returns the configuration, which the caller must not change. If the argument "fresh" is false, the latest changes may be missing.
+	// Objects returns the configuration, which the caller must not change. If the argument "fresh"
+	// is false, the latest changes may be missing.
 	Objects(ctx context.Context, fresh bool) (config.Objects, error)
 	// Losing returns a sorted list of the Services that lose an address if the configuration changes.
 	// The result "grace" is how long they still keep the address.
 	Losing(ctx context.Context, before, after lb.Config) (losers []lb.ServiceKey, grace time.Duration)
-	// MayRead reports whether a user may get all objects of a resource in a namespace. An empty namespace means all namespaces.
+	// MayRead reports whether a user may get all objects of a resource in a namespace. An empty
+	// namespace means all namespaces.
 	MayRead(ctx context.Context, user authenticationv1.UserInfo, group, resource, namespace string) bool
 }
 
-// Register adds handlers to the server: a reviewer for each kind, and the converter. If onlyVerified is true, changes are reviewed only
-// for clients with a verified certificate. Conversions need no certificate: the API server presents none to a conversion webhook,
-// and a conversion discloses nothing.
+// Register adds handlers to the server: a reviewer for each kind, and the converter. If
+// onlyVerified is true, changes are reviewed only for clients with a verified certificate.
+// Conversions need no certificate: the API server presents none to a conversion webhook, and a
+// conversion discloses nothing.
 func Register(server webhook.Server, l log.Logger, namespace string, cluster Cluster, onlyVerified bool) {
-	// A flood of reviews must not delay conversions, because each request for an old API version needs a conversion.
+	// A flood of reviews must not delay conversions, because each request for an old API version
+	// needs a conversion.
 	server.Register(conversionPath, newLimits(conversionShare).handler(http.HandlerFunc(serveConversion)))
 	limits := newLimits(reviewShare)
 	for _, k := range kinds {
 		hook := &admission.Webhook{
 			Handler: reviewer{logger: l, namespace: namespace, kind: k, cluster: cluster},
-			// By default, controller-runtime denies the change after a panic. Send no response instead, so that failurePolicy decides.
+			// By default, controller-runtime denies the change after a panic. Send no response
+			// instead, so that failurePolicy decides.
 			RecoverPanic: new(false),
 		}
 		reviews := limits.handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			// Leave no idle connection. When a replica stops, it closes its idle connections, and a review that the API server
-			// sends on one of them at that moment would fail.
+			// Leave no idle connection. When a replica stops, it closes its idle connections, and a
+			// review that the API server sends on one of them at that moment would fail.
 			w.Header().Set("Connection", "close")
 			hook.ServeHTTP(w, r)
 		}))
@@ -114,7 +119,8 @@ func (r reviewer) Handle(ctx context.Context, req admission.Request) admission.R
 	return admission.Allowed("").WithWarnings(warnings...)
 }
 
-// danglingWarnings returns the warnings about names that refer to nothing, if the user may read the objects on both ends.
+// danglingWarnings returns the warnings about names that refer to nothing, if the user may read the
+// objects on both ends.
 func (r reviewer) danglingWarnings(ctx context.Context, req admission.Request, review review) (out []string) {
 	answers := map[string]bool{}
 	mayRead := func(kind string) bool {
@@ -142,8 +148,8 @@ func (r reviewer) mayReadKind(ctx context.Context, req admission.Request, kind s
 // referringResources maps a kind to the resources that refer to objects of that kind by name.
 var referringResources = map[string][]string{"BFDProfile": {"bgppeers"}, "Community": {"bgpadvertisements"}}
 
-// mayReadConfiguration reports whether the user may read the configuration objects that denials and warnings name: objects of the same kind,
-// pools, and objects that refer to the reviewed object.
+// mayReadConfiguration reports whether the user may read the configuration objects that denials and
+// warnings name: objects of the same kind, pools, and objects that refer to the reviewed object.
 func (r reviewer) mayReadConfiguration(ctx context.Context, req admission.Request) bool {
 	for _, resource := range append([]string{req.Resource.Resource, "ipaddresspools"}, referringResources[r.kind.name]...) {
 		if !r.cluster.MayRead(ctx, req.UserInfo, "metallb.io", resource, r.namespace) {
@@ -160,7 +166,8 @@ func (r reviewer) mayReadNetworks(ctx context.Context, req admission.Request) bo
 		r.mayReadConfiguration(ctx, req)
 }
 
-// maxDenials is how many reasons a denial lists. An object can have a very large number of problems, and nobody reads them all.
+// maxDenials is how many reasons a denial lists. An object can have a very large number of
+// problems, and nobody reads them all.
 const maxDenials = 20
 
 func summary(denials []string) string {

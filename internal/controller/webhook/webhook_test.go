@@ -86,7 +86,8 @@ func parse(t *testing.T, manifest string) (kind, []byte) {
 	return kinds[i], raw
 }
 
-// review returns the response to a change. A change is "create", "update" or "delete", followed by a manifest.
+// review returns the response to a change. A change is "create", "update" or "delete", followed by
+// a manifest.
 func (c cluster) review(t *testing.T, namespace, change string) admission.Response {
 	t.Helper()
 	operation, manifest, _ := strings.Cut(change, " ")
@@ -113,7 +114,8 @@ func TestChanges(t *testing.T) {
 	for name, tc := range map[string]struct {
 		existing []string
 		change   string
-		// The field "denied" is a substring of the denial message. It is empty if the change is accepted.
+		// The field "denied" is a substring of the denial message. It is empty if the change is
+		// accepted.
 		denied string
 		warned []string
 	}{

@@ -1,4 +1,5 @@
-// Package adoption computes the configuration with which Services keep the addresses that another load balancer gave them.
+// Package adoption computes the configuration with which Services keep the addresses that another
+// load balancer gave them.
 //
 //   - Which addresses can a Service keep, and which Services belong together? candidates.go
 //   - Which pools and advertisements are missing? pools.go
@@ -25,7 +26,8 @@ import (
 type Options struct {
 	// Selection also covers the Services that share an address with a selected one.
 	diagnosis.Selection
-	// AllClasses includes the Services whose loadBalancerClass Herald does not handle. Their users have to create them again.
+	// AllClasses includes the Services whose loadBalancerClass Herald does not handle. Their users
+	// have to create them again.
 	AllClasses bool
 }
 
@@ -36,7 +38,8 @@ type Proposal struct {
 	Pools             []v1beta1.IPAddressPool    `json:"pools"`
 	L2Advertisements  []v1beta1.L2Advertisement  `json:"l2Advertisements,omitempty"`
 	BGPAdvertisements []v1beta1.BGPAdvertisement `json:"bgpAdvertisements,omitempty"`
-	// Losses lists the addresses that cannot be kept. Notes say what else the user has to know or to do.
+	// Losses lists the addresses that cannot be kept. Notes say what else the user has to know or
+	// to do.
 	Losses []Loss   `json:"losses,omitempty"`
 	Notes  []string `json:"notes,omitempty"`
 }

@@ -74,7 +74,8 @@ func (p *proposer) findCandidates(services []corev1.Service, o Options) (groups 
 	return groups, others
 }
 
-// class returns the loadBalancerClass of Herald. Before Herald is installed, that is the class that all Services have, if there is one.
+// class returns the loadBalancerClass of Herald. Before Herald is installed, that is the class that
+// all Services have, if there is one.
 func (p *proposer) class(services []corev1.Service) string {
 	if class, known := p.cluster.LoadBalancerClass(); known {
 		return class
@@ -91,7 +92,8 @@ func (p *proposer) class(services []corev1.Service) string {
 	return classes[0]
 }
 
-// isLeftAlone reports whether a Service of another class needs no mention: it is not selected, has no address, or belongs to another installation.
+// isLeftAlone reports whether a Service of another class needs no mention: it is not selected, has
+// no address, or belongs to another installation.
 func (p *proposer) isLeftAlone(c *candidate, o Options) bool {
 	class := clusterreader.ClassOf(c.object)
 	hasInstallation := slices.ContainsFunc(p.cluster.Installations, func(i diagnosis.Installation) bool { return i.Class == class && i.Selector != "" })
@@ -104,7 +106,8 @@ func (p *proposer) belongsToNode(a netip.Addr) bool {
 	})
 }
 
-// groupByAddress puts Services that share an address into one group. Services on the addresses of nodes need no sharing, and stay alone.
+// groupByAddress puts Services that share an address into one group. Services on the addresses of
+// nodes need no sharing, and stay alone.
 func groupByAddress(all []*candidate) (groups []group) {
 	users := map[netip.Addr][]*candidate{}
 	for _, c := range all {

@@ -13,7 +13,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// check runs the controller's allocator on the cluster after the change, and records each wanted address that a Service does not get.
+// check runs the controller's allocator on the cluster after the change, and records each wanted
+// address that a Service does not get.
 func (p *proposer) check(adopted []*candidate, others []lb.Service) error {
 	configuration, problems := new(config.Keeper).Parse(p.objects)
 	for _, problem := range problems {

@@ -12,8 +12,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// addPools adds the addresses that are in no pool yet: one pool for layer 2, and one for BGP. They hold no other address, because nobody
-// knows which others are free.
+// addPools adds the addresses that are in no pool yet: one pool for layer 2, and one for BGP. They
+// hold no other address, because nobody knows which others are free.
 func (p *proposer) addPools(groups []group) {
 	existing := p.parse().Pools
 	var near, routed []netip.Addr

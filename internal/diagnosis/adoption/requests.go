@@ -12,7 +12,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// addRequests adds the changes for the Services of a group. Afterwards, each candidate holds the Service as it will be.
+// addRequests adds the changes for the Services of a group. Afterwards, each candidate holds the
+// Service as it will be.
 func (p *proposer) addRequests(g group, pools []lb.Pool) {
 	key := sharingKey(g)
 	for _, c := range g {
@@ -33,7 +34,8 @@ func (p *proposer) addRequests(g group, pools []lb.Pool) {
 	}
 }
 
-// sharingKey returns the key for a group: one that it has, for Herald or for another load balancer, or a new one. A Service that is alone needs none.
+// sharingKey returns the key for a group: one that it has, for Herald or for another load balancer,
+// or a new one. A Service that is alone needs none.
 func sharingKey(g group) string {
 	var ours, foreign string
 	for _, c := range g {
@@ -46,7 +48,8 @@ func sharingKey(g group) string {
 	return cmp.Or(ours, foreign, "shared-"+strings.ReplaceAll(g[0].Addresses[0].String(), ":", "-"))
 }
 
-// requestAddresses lets a Service request what it has, so that it gets it even if the old load balancer clears the status.
+// requestAddresses lets a Service request what it has, so that it gets it even if the old load
+// balancer clears the status.
 func (p *proposer) requestAddresses(c *candidate, pools []lb.Pool, change *Change) {
 	pool := poolWith(pools, c.wanted[0])
 	lacksFamily := slices.ContainsFunc(c.ClusterIPs, func(a netip.Addr) bool { return !hasFamily(c.wanted, a) })

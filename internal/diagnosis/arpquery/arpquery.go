@@ -1,5 +1,6 @@
-// Package arpquery finds out which machines in a network answer ARP requests and neighbor solicitations for given addresses. If several machines
-// answer for one address, clients switch between those machines.
+// Package arpquery finds out which machines in a network answer ARP requests and neighbor
+// solicitations for given addresses. If several machines answer for one address, clients switch
+// between those machines.
 package arpquery
 
 import (
@@ -17,9 +18,11 @@ import (
 )
 
 const (
-	// rounds is the number of requests for each address. One is not enough, because requests and answers can get lost.
+	// rounds is the number of requests for each address. One is not enough, because requests and
+	// answers can get lost.
 	rounds = 3
-	// chunk is the number of addresses that are requested together. It is small enough that all answers fit into the socket buffer.
+	// chunk is the number of addresses that are requested together. It is small enough that all
+	// answers fit into the socket buffer.
 	chunk = 100
 	// wait is the time to wait for the answers to one chunk of requests.
 	wait = 300 * time.Millisecond
@@ -44,8 +47,8 @@ func Networks(link string) ([]netip.Prefix, error) {
 	return out, nil
 }
 
-// Ask returns, for each address, the sorted hardware addresses that answer for it on a link. Ask needs the capability NET_RAW. The link must
-// have an address of each requested IP family.
+// Ask returns, for each address, the sorted hardware addresses that answer for it on a link. Ask
+// needs the capability NET_RAW. The link must have an address of each requested IP family.
 func Ask(link string, addrs []netip.Addr) (map[netip.Addr][]string, error) {
 	i, err := net.InterfaceByName(link)
 	if err != nil {

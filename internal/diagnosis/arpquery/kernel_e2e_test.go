@@ -55,7 +55,8 @@ func TestAsk(t *testing.T) {
 	}
 }
 
-// awaitAnswers repeats Ask until it returns exactly the wanted answers. On a busy test machine, an answer may be late.
+// awaitAnswers repeats Ask until it returns exactly the wanted answers. On a busy test machine, an
+// answer may be late.
 func awaitAnswers(t *testing.T, link string, want map[netip.Addr][]string) {
 	t.Helper()
 	diff := "not asked"
@@ -102,7 +103,8 @@ func answer(t *testing.T, machines map[netip.Addr][]string) {
 	}()
 }
 
-// The kernel at the other end of a cable answers for its own IPv6 address. No machine answers for an unused address.
+// The kernel at the other end of a cable answers for its own IPv6 address. No machine answers for
+// an unused address.
 func TestAskForIPv6(t *testing.T) {
 	cable := &netlink.Veth{LinkAttrs: netlink.LinkAttrs{Name: "here6"}, PeerName: "there6"}
 	if err := netlink.LinkAdd(cable); err != nil {

@@ -20,8 +20,9 @@ import (
 // The limits for the search of a user who may read only single namespaces.
 const maxSearchedNamespaces, parallelSearches = 200, 16
 
-// FindInstallations returns the installations that the user can see. If the whole cluster shows none, and the user may not list all pods,
-// it looks into the user's namespace, the default namespace, and the other namespaces that the user can list.
+// FindInstallations returns the installations that the user can see. If the whole cluster shows
+// none, and the user may not list all pods, it looks into the user's namespace, the default
+// namespace, and the other namespaces that the user can list.
 func FindInstallations(ctx context.Context, c client.Reader, user string) ([]diagnosis.Installation, error) {
 	found, sawPods, err := findIn(ctx, c, corev1.NamespaceAll)
 	if err != nil || sawPods || len(found) > 0 {
@@ -49,7 +50,8 @@ func FindInstallations(ctx context.Context, c client.Reader, user string) ([]dia
 	return slices.Concat(results...), err
 }
 
-// findIn looks for controller pods. If there are none, it goes by the objects that exist only in Herald's namespace.
+// findIn looks for controller pods. If there are none, it goes by the objects that exist only in
+// Herald's namespace.
 func findIn(ctx context.Context, c client.Reader, namespace string) (found []diagnosis.Installation, sawPods bool, err error) {
 	var pods []corev1.Pod
 	for _, label := range []string{"component", "app.kubernetes.io/component"} {

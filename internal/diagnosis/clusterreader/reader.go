@@ -33,10 +33,12 @@ import (
 	"github.com/herald-lb/herald/internal/report"
 )
 
-// Reader reads objects from the cluster. If the user may not read a kind, the Reader returns an empty list and records the kind in Cluster.Unreadable.
+// Reader reads objects from the cluster. If the user may not read a kind, the Reader returns an
+// empty list and records the kind in Cluster.Unreadable.
 type Reader struct {
 	client.WithWatch
-	// User is the namespace of the user. If the user may not list all Services, the Reader lists only the Services in this namespace.
+	// User is the namespace of the user. If the user may not list all Services, the Reader lists
+	// only the Services in this namespace.
 	User string
 
 	// Cluster holds the objects that the Reader has read so far.
@@ -48,12 +50,14 @@ type Reader struct {
 	watchables []watchable
 }
 
-// New returns a Reader that has read nothing yet. The parameters "herald" and "user" are the namespaces of Herald and of the user.
+// New returns a Reader that has read nothing yet. The parameters "herald" and "user" are the
+// namespaces of Herald and of the user.
 func New(c client.WithWatch, herald, user string) *Reader {
 	return &Reader{WithWatch: c, User: user, Cluster: diagnosis.Cluster{Namespace: herald}}
 }
 
-// List reads a list. If the user may not read the kind, or its CRD is missing, List leaves the list empty and returns no error.
+// List reads a list. If the user may not read the kind, or its CRD is missing, List leaves the list
+// empty and returns no error.
 func (r *Reader) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
 	err := r.list(ctx, list, options...)
 	if !access.Denied(err) && !apierrors.IsNotFound(err) {
@@ -123,8 +127,8 @@ func (r *Reader) addHeartbeats(ctx context.Context) error {
 	return err
 }
 
-// failureEvents returns the events about failed allocations: of all namespaces or, if RBAC forbids that, of the user's namespace.
-// It ignores errors, because these events only help to choose a remedy.
+// failureEvents returns the events about failed allocations: of all namespaces or, if RBAC forbids
+// that, of the user's namespace. It ignores errors, because these events only help to choose a remedy.
 func (r *Reader) failureEvents(ctx context.Context) []corev1.Event {
 	var events corev1.EventList
 	failed := client.MatchingFields{"reason": string(lb.AllocationFailed)}
@@ -211,7 +215,8 @@ func (r *Reader) readObjects(ctx context.Context) error {
 	return nil
 }
 
-// listServices lists the Services of all namespaces or, if RBAC forbids that, only the Services in the user's namespace.
+// listServices lists the Services of all namespaces or, if RBAC forbids that, only the Services in
+// the user's namespace.
 func (r *Reader) listServices(ctx context.Context, services *corev1.ServiceList) error {
 	err := r.list(ctx, services)
 	if !apierrors.IsForbidden(err) {
@@ -249,8 +254,9 @@ func ClassOf(svc *corev1.Service) string {
 	return *svc.Spec.LoadBalancerClass
 }
 
-// WhyIgnored returns why Herald ignores a Service, or "" if Herald handles it. The parameter "class" is the loadBalancerClass that Herald
-// handles. If "known" is false, WhyIgnored does not check the class.
+// WhyIgnored returns why Herald ignores a Service, or "" if Herald handles it. The parameter
+// "class" is the loadBalancerClass that Herald handles. If "known" is false, WhyIgnored does not
+// check the class.
 func WhyIgnored(svc *corev1.Service, class string, known bool) string {
 	switch {
 	case svc.Spec.Type != corev1.ServiceTypeLoadBalancer:
@@ -265,7 +271,8 @@ func WhyIgnored(svc *corev1.Service, class string, known bool) string {
 	return fmt.Sprintf("its loadBalancerClass is %s, but Herald handles only the class %s", *svc.Spec.LoadBalancerClass, class)
 }
 
-// AddDetails reads the announcements and the endpoints of all Services. If a key is given, it reads only those of that Service.
+// AddDetails reads the announcements and the endpoints of all Services. If a key is given, it reads
+// only those of that Service.
 func (r *Reader) AddDetails(ctx context.Context, only ...lb.ServiceKey) error {
 	if err := r.AddAnnouncements(ctx, only...); err != nil {
 		return err
@@ -273,7 +280,8 @@ func (r *Reader) AddDetails(ctx context.Context, only ...lb.ServiceKey) error {
 	return r.AddEndpoints(ctx, only...)
 }
 
-// AddAnnouncements reads which nodes announce each Service. If a key is given, it reads only the announcements of that Service.
+// AddAnnouncements reads which nodes announce each Service. If a key is given, it reads only the
+// announcements of that Service.
 func (r *Reader) AddAnnouncements(ctx context.Context, only ...lb.ServiceKey) error {
 	options := []client.ListOption{client.InNamespace(r.Cluster.Namespace)}
 	for _, key := range only {
@@ -308,7 +316,8 @@ func (r *Reader) AddAnnouncements(ctx context.Context, only ...lb.ServiceKey) er
 	return nil
 }
 
-// AddEndpoints reads the endpoints of all Services. If a key is given, it reads only the endpoints of that Service.
+// AddEndpoints reads the endpoints of all Services. If a key is given, it reads only the endpoints
+// of that Service.
 func (r *Reader) AddEndpoints(ctx context.Context, only ...lb.ServiceKey) error {
 	var options []client.ListOption
 	for _, key := range only {
@@ -342,7 +351,8 @@ func (r *Reader) EventsAbout(ctx context.Context, key lb.ServiceKey) ([]corev1.E
 	return slices.DeleteFunc(list.Items, func(e corev1.Event) bool { return e.InvolvedObject.Kind != "Service" }), err
 }
 
-// MoveEvents returns the events that show which addresses moved to another node, which pods were taken out or filtered, and which BGP sessions went down.
+// MoveEvents returns the events that show which addresses moved to another node, which pods were
+// taken out or filtered, and which BGP sessions went down.
 func (r *Reader) MoveEvents(ctx context.Context) ([]corev1.Event, error) {
 	var out []corev1.Event
 	queries := []client.MatchingFields{

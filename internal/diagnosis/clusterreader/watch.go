@@ -21,7 +21,8 @@ type watchable struct {
 // unwatchedPause is the polling interval for a list that the user may read, but not watch.
 const unwatchedPause = 10 * time.Second
 
-// AwaitChange returns true when something that the Reader has read may have changed, or false when ctx ends.
+// AwaitChange returns true when something that the Reader has read may have changed, or false when
+// ctx ends.
 func (r *Reader) AwaitChange(ctx context.Context) bool {
 	watching, stop := context.WithCancel(ctx)
 	defer stop()
@@ -38,7 +39,8 @@ func (r *Reader) AwaitChange(ctx context.Context) bool {
 	return ctx.Err() == nil
 }
 
-// awaitChange returns when an object of the list changes, when the API server ends the watch, or when ctx ends.
+// awaitChange returns when an object of the list changes, when the API server ends the watch, or
+// when ctx ends.
 func (w watchable) awaitChange(ctx context.Context, c client.WithWatch) {
 	from := &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: w.version}}
 	watch, err := c.Watch(ctx, w.kind, slices.Concat(w.options, []client.ListOption{from})...)

@@ -32,7 +32,8 @@ func checkAPIAddresses(c diagnosis.Cluster) Check {
 	return check
 }
 
-// takenMemberPorts reports the ports of members that a Service has on their nodes. A pool reserves these ports, unless it allows them by name.
+// takenMemberPorts reports the ports of members that a Service has on their nodes. A pool reserves
+// these ports, unless it allows them by name.
 func takenMemberPorts(c diagnosis.Cluster, s diagnosis.Service) (out []diagnosis.Problem) {
 	onMember := slices.ContainsFunc(c.Objects.Nodes, func(n lb.Node) bool {
 		listed := slices.ContainsFunc(n.Addresses, func(a netip.Addr) bool { return slices.Contains(s.NodeAddresses, a) })

@@ -13,17 +13,20 @@ import (
 )
 
 var (
-	// From the first of these versions until before the second, Cilium drops packets to all other ports of a LoadBalancer address (its pull request 45572).
+	// From the first of these versions until before the second, Cilium drops packets to all other
+	// ports of a LoadBalancer address (its pull request 45572).
 	ciliumDropsPortsFrom  = version.MustParseGeneric("1.19.0")
 	ciliumDropsPortsUntil = version.MustParseGeneric("1.19.5")
-	// ciliumPrefersSameNodeFrom is the first version that knows trafficDistribution: PreferSameNode (its pull request 44771).
+	// ciliumPrefersSameNodeFrom is the first version that knows trafficDistribution: PreferSameNode
+	// (its pull request 44771).
 	ciliumPrefersSameNodeFrom = version.MustParseGeneric("1.20.0")
 )
 
 // cilium is what the cluster shows of a Cilium that replaces kube-proxy.
 type cilium struct {
 	settings map[string]string
-	// versions are those of the agents. The list is empty if no image has a version as its tag, or if the pods could not be read.
+	// versions are those of the agents. The list is empty if no image has a version as its tag, or
+	// if the pods could not be read.
 	versions []*version.Version
 }
 
@@ -37,7 +40,8 @@ func ciliumProxy(s Surroundings) (c cilium, isProxy bool) {
 	return c, mode == "true" || mode == "strict"
 }
 
-// checkCilium applies if Cilium replaces kube-proxy. It never fails: images and settings only give hints.
+// checkCilium applies if Cilium replaces kube-proxy. It never fails: images and settings only give
+// hints.
 func checkCilium(d *diagnosis.Diagnosis, s Surroundings) Check {
 	c, isProxy := ciliumProxy(s)
 	if !isProxy {
@@ -75,7 +79,8 @@ func ciliumVersions(pods []corev1.Pod) []*version.Version {
 	return out
 }
 
-// nodePortsAtRisk returns a hint for each pool with nodeAddresses, if a Service in such a pool would close all other ports of the nodes.
+// nodePortsAtRisk returns a hint for each pool with nodeAddresses, if a Service in such a pool
+// would close all other ports of the nodes.
 func nodePortsAtRisk(d *diagnosis.Diagnosis, c cilium) []diagnosis.Problem {
 	class, _ := d.LoadBalancerClass()
 	ipam := c.settings["default-lb-service-ipam"]

@@ -11,10 +11,12 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis"
 )
 
-// maxSkew is the largest accepted difference between the clocks of a node and the API server. The API server records only whole seconds.
+// maxSkew is the largest accepted difference between the clocks of a node and the API server. The
+// API server records only whole seconds.
 const maxSkew = 5 * time.Second
 
-// checkClocks compares the clock of each kubelet with the clock of the API server. A kubelet's Lease (its heartbeat) has timestamps from both clocks.
+// checkClocks compares the clock of each kubelet with the clock of the API server. A kubelet's
+// Lease (its heartbeat) has timestamps from both clocks.
 func checkClocks(heartbeats []coordinationv1.Lease) Check {
 	out := Check{Name: "The clocks of the nodes agree"}
 	out.Skipped = "could not read the heartbeats of the nodes"
@@ -35,7 +37,8 @@ func checkClocks(heartbeats []coordinationv1.Lease) Check {
 	return out
 }
 
-// lastChange returns when the API server last stored a change of a Lease. That change is almost always a heartbeat.
+// lastChange returns when the API server last stored a change of a Lease. That change is almost
+// always a heartbeat.
 func lastChange(l coordinationv1.Lease) time.Time {
 	var last time.Time
 	for _, f := range l.ManagedFields {

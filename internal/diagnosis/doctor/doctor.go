@@ -23,7 +23,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Surroundings holds data about things that Herald depends on, or that can interfere with Herald. A field is nil if its data could not be read.
+// Surroundings holds data about things that Herald depends on, or that can interfere with Herald. A
+// field is nil if its data could not be read.
 type Surroundings struct {
 	// CiliumConfiguration is the ConfigMap kube-system/cilium-config.
 	CiliumConfiguration *corev1.ConfigMap
@@ -31,17 +32,21 @@ type Surroundings struct {
 	Pods []corev1.Pod
 	// PoolCRD is the CRD of IPAddressPools.
 	PoolCRD *apiextensionsv1.CustomResourceDefinition
-	// Denied lists the permissions that Herald's service accounts need but lack, such as "controller to patch services/status".
+	// Denied lists the permissions that Herald's service accounts need but lack, such as
+	// "controller to patch services/status".
 	Denied   []string
 	Policies diagnosis.Policies
-	// Webhook is Herald's webhook configuration; it is empty if the cluster has none. WebhookEndpoints lists the pods that serve the webhook.
+	// Webhook is Herald's webhook configuration; it is empty if the cluster has none.
+	// WebhookEndpoints lists the pods that serve the webhook.
 	Webhook          *admissionv1.ValidatingWebhookConfiguration
 	WebhookEndpoints *discoveryv1.EndpointSliceList
-	// Refusal is the API server's error for a deliberately invalid test object. It is "" if the API server accepted the object.
+	// Refusal is the API server's error for a deliberately invalid test object. It is "" if the API
+	// server accepted the object.
 	Refusal *string
 	// Heartbeats are the Leases of the kubelets.
 	Heartbeats []coordinationv1.Lease
-	// LAN maps each IP address that this machine queried with ARP or NDP to the MAC addresses that answered.
+	// LAN maps each IP address that this machine queried with ARP or NDP to the MAC addresses that
+	// answered.
 	LAN map[netip.Addr][]string
 	// DHCP is nil if this machine has not asked.
 	DHCP *DHCP
@@ -70,7 +75,8 @@ type Check struct {
 	Skipped  string              `json:"skipped,omitempty"`
 }
 
-// Examine runs the checks of "kubectl herald doctor". Most of them look for problems outside of Herald's configuration.
+// Examine runs the checks of "kubectl herald doctor". Most of them look for problems outside of
+// Herald's configuration.
 func Examine(d *diagnosis.Diagnosis, s Surroundings) Checkup {
 	e := newExam(d, s)
 	risks := e.risks()
@@ -118,7 +124,8 @@ func (c Check) inDoubt(hints []diagnosis.Problem) Check {
 	return c
 }
 
-// needs marks a check as skipped if at least one of the given kinds is unreadable and the check found no problem.
+// needs marks a check as skipped if at least one of the given kinds is unreadable and the check
+// found no problem.
 func needs(d *diagnosis.Diagnosis, check Check, kinds ...string) Check {
 	missing := slices.DeleteFunc(slices.Clone(kinds), func(kind string) bool { return !d.Lacks(kind) })
 	if len(missing) > 0 && len(check.Problems) == 0 && check.Skipped == "" {

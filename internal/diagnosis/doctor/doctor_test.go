@@ -18,7 +18,8 @@ import (
 	"github.com/herald-lb/herald/internal/report"
 )
 
-// node1 announces the address of the Service "web". No node announces the address of the Service "dark".
+// node1 announces the address of the Service "web". No node announces the address of the Service
+// "dark".
 func TestCheckupComparesAnswersOnTheLAN(t *testing.T) {
 	announced, other, node1, node2 := netip.MustParseAddr("192.0.2.200"), netip.MustParseAddr("192.0.2.201"), netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.2")
 	web, dark := lb.ServiceKey{Namespace: "default", Name: "web"}, lb.ServiceKey{Namespace: "default", Name: "dark"}
@@ -99,7 +100,8 @@ func TestCheckupAcceptsASharedAddress(t *testing.T) {
 	compare(t, checks[len(checks)-1], nil, false)
 }
 
-// If only the kubelet fails, the node is NotReady, but the speaker on that node still answers ARP requests.
+// If only the kubelet fails, the node is NotReady, but the speaker on that node still answers ARP
+// requests.
 func TestCheckupAcceptsAnswersOfANodeThatIsNotReady(t *testing.T) {
 	announced, node1, web := netip.MustParseAddr("192.0.2.200"), netip.MustParseAddr("192.0.2.1"), lb.ServiceKey{Namespace: "default", Name: "web"}
 	c := diagnosis.Cluster{
@@ -112,7 +114,8 @@ func TestCheckupAcceptsAnswersOfANodeThatIsNotReady(t *testing.T) {
 	compare(t, checks[len(checks)-1], nil, true)
 }
 
-// In k3s and MicroK8s, the field manager that updates the Lease is not called "kubelet". So the check must not depend on that name.
+// In k3s and MicroK8s, the field manager that updates the Lease is not called "kubelet". So the
+// check must not depend on that name.
 func TestCheckupComparesTheClocksOfAllKubelets(t *testing.T) {
 	now := time.Date(2026, 7, 20, 10, 0, 0, 0, time.UTC)
 	change := func(manager string, at time.Time) metav1.ManagedFieldsEntry {

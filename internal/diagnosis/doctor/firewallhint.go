@@ -11,8 +11,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// firewallHints returns a hint if this machine's packets to a Service pass a router, but the replies do not. A stateful firewall drops such
-// connections. Herald cannot tell a firewall from a plain router, so this is not a problem. The argument lists the addresses of this machine.
+// firewallHints returns a hint if this machine's packets to a Service pass a router, but the
+// replies do not. A stateful firewall drops such connections. Herald cannot tell a firewall from a
+// plain router, so this is not a problem. The argument lists the addresses of this machine.
 func firewallHints(d *diagnosis.Diagnosis, own []netip.Prefix) []diagnosis.Problem {
 	isNode := slices.ContainsFunc(own, func(p netip.Prefix) bool { return d.NodeIPs[p.Addr()] != "" }) // its kube-proxy takes the packets
 	advertises := slices.ContainsFunc(d.Sessions, func(s v1beta1.BGPSessionState) bool { return s.Status.PrefixesAdvertised > 0 })
@@ -34,7 +35,8 @@ func firewallHints(d *diagnosis.Diagnosis, own []netip.Prefix) []diagnosis.Probl
 	return nil
 }
 
-// routedService returns a Service address of the client's IP family that a BGPAdvertisement covers, and that is in none of the client's networks.
+// routedService returns a Service address of the client's IP family that a BGPAdvertisement covers,
+// and that is in none of the client's networks.
 func routedService(d *diagnosis.Diagnosis, client netip.Addr, networks []netip.Prefix) (lb.ServiceKey, netip.Addr) {
 	for _, s := range d.Services {
 		for _, a := range s.Addresses {

@@ -153,7 +153,8 @@ func checkWebhook(c diagnosis.Cluster, s Surroundings) Check {
 	return out
 }
 
-// mixedVersions returns a hint if Herald's pods run different versions. That is normal only during an update.
+// mixedVersions returns a hint if Herald's pods run different versions. That is normal only during
+// an update.
 func mixedVersions(c diagnosis.Cluster) []diagnosis.Problem {
 	controllers, speakers := c.Components()
 	all := lb.SortedSet(slices.Concat(controllers.Versions, speakers.Versions))

@@ -12,7 +12,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// checkLAN checks that only the announcing node answers ARP and NDP requests for each address of a Service.
+// checkLAN checks that only the announcing node answers ARP and NDP requests for each address of a
+// Service.
 func checkLAN(d *diagnosis.Diagnosis, s Surroundings) Check {
 	out := Check{Name: "Only the announcing node answers for an address"}
 	if s.LAN == nil {
@@ -29,15 +30,17 @@ func checkLAN(d *diagnosis.Diagnosis, s Surroundings) Check {
 	explained := false
 	for _, a := range addresses {
 		machines, asked := s.LAN[a.Address]
-		// Expect no answer if this machine is the announcing node: a machine does not receive its own requests.
+		// Expect no answer if this machine is the announcing node: a machine does not receive its
+		// own requests.
 		expected := a.Layer2 != "" && a.Layer2 != s.ThisNode
 		rightlySilent := len(machines) == 0 && !expected
 		if !asked || a.Unknown || a.OwnedBy != "" || rightlySilent {
 			continue
 		}
 		out.Skipped = ""
-		// The InternalIP of the announcing node may be in another network. Then the node's hardware address is unknown,
-		// so assume that a single answer from an unknown machine comes from that node.
+		// The InternalIP of the announcing node may be in another network. Then the node's hardware
+		// address is unknown, so assume that a single answer from an unknown machine comes from
+		// that node.
 		if expected && !slices.Contains(known, a.Layer2) && len(machines) == 1 && nodes[machines[0]] == "" {
 			continue
 		}
@@ -73,7 +76,8 @@ func checkStrictARP(d *diagnosis.Diagnosis) Check {
 	return needs(d, out, "ConfigurationState")
 }
 
-// nodesByMAC maps hardware addresses to nodes. It contains only the nodes that have answered for their InternalIP.
+// nodesByMAC maps hardware addresses to nodes. It contains only the nodes that have answered for
+// their InternalIP.
 func nodesByMAC(c diagnosis.Cluster, answers map[netip.Addr][]string) map[string]lb.NodeName {
 	out := map[string]lb.NodeName{}
 	for ip, node := range c.NodeIPs {
@@ -84,7 +88,8 @@ func nodesByMAC(c diagnosis.Cluster, answers map[netip.Addr][]string) map[string
 	return out
 }
 
-// compareAnswers returns what is wrong with the answers for an address. It returns nil if only the announcing node answers.
+// compareAnswers returns what is wrong with the answers for an address. It returns nil if only the
+// announcing node answers.
 func compareAnswers(a diagnosis.Address, machines []string, nodes map[string]lb.NodeName) *diagnosis.Problem {
 	var answering []string
 	for _, mac := range machines {

@@ -12,7 +12,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// otherPrograms lists programs that also assign or announce Service addresses. otherProgramHints recognizes these programs by their image names.
+// otherPrograms lists programs that also assign or announce Service addresses. otherProgramHints
+// recognizes these programs by their image names.
 var otherPrograms = []struct{ image, name, remedy string }{
 	{"klipper-lb", "ServiceLB of k3s", "Start k3s with --disable=servicelb."},
 	{"kube-vip", "kube-vip", "Let kube-vip serve only the control plane (svc_enable=false), or give either kube-vip or Herald a loadBalancerClass."},
@@ -47,8 +48,9 @@ func otherProgramHints(herald string, pods []corev1.Pod, cilium *corev1.ConfigMa
 	return out
 }
 
-// withOtherClass returns the namespaces of the installations that handle another loadBalancerClass than that in the namespace "herald". If that
-// namespace has no installation, none of them has a rival.
+// withOtherClass returns the namespaces of the installations that handle another loadBalancerClass
+// than that in the namespace "herald". If that namespace has no installation, none of them has a
+// rival.
 func withOtherClass(herald string, all []diagnosis.Installation) (namespaces []string) {
 	own := slices.IndexFunc(all, func(i diagnosis.Installation) bool { return i.Namespace == herald })
 	for _, other := range all {
@@ -59,7 +61,8 @@ func withOtherClass(herald string, all []diagnosis.Installation) (namespaces []s
 	return namespaces
 }
 
-// kubeVIPServesServices reports whether a container of kube-vip handles Services. Many clusters use kube-vip only for the control plane.
+// kubeVIPServesServices reports whether a container of kube-vip handles Services. Many clusters use
+// kube-vip only for the control plane.
 func kubeVIPServesServices(c corev1.Container) bool {
 	return slices.Contains(c.Args, "--services") || slices.Contains(c.Args, "--services=true") || slices.ContainsFunc(c.Env, func(e corev1.EnvVar) bool {
 		enabled, err := strconv.ParseBool(e.Value)

@@ -77,7 +77,8 @@ func notChecked(nodes []lb.NodeName, why string) string {
 	return fmt.Sprintf("not checked on %s: %s", lb.JoinNames(nodes), why)
 }
 
-// withoutEvidence returns the nodes on which a check is not known to work, and the cause on the first of them.
+// withoutEvidence returns the nodes on which a check is not known to work, and the cause on the
+// first of them.
 func withoutEvidence(d *diagnosis.Diagnosis, c signCheck) (nodes []lb.NodeName, why string) {
 	for _, node := range slices.Sorted(maps.Keys(d.States)) {
 		r := d.States[node]

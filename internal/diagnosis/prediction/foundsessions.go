@@ -27,7 +27,8 @@ type SessionChange struct {
 	Ends bool `json:"ends"`
 }
 
-// foundSessions predicts the sessions that depend on what a node finds. The gateways are those that the speakers have reported.
+// foundSessions predicts the sessions that depend on what a node finds. The gateways are those that
+// the speakers have reported.
 func foundSessions(d *diagnosis.Diagnosis) (out []FoundSession) {
 	if !slices.ContainsFunc(d.View.Config.Peers, diagnosis.DependsOnNode) {
 		return nil
@@ -69,14 +70,15 @@ func foundOn(d *diagnosis.Diagnosis, node lb.Node, gateways []lb.Gateway) (out [
 	return out
 }
 
-// mayFindMore reports whether a node may have a gateway for a peer, although none is known. Link-local gateways and those in VRFs are known
-// only from sessions.
+// mayFindMore reports whether a node may have a gateway for a peer, although none is known.
+// Link-local gateways and those in VRFs are known only from sessions.
 func mayFindMore(p lb.Peer, known []lb.Gateway) bool {
 	isLinkLocal := func(network netip.Prefix) bool { return lb.IsLinkLocalIPv6(network.Addr()) }
 	return len(known) == 0 || p.VRF != "" || slices.ContainsFunc(p.Gateways.Within, isLinkLocal)
 }
 
-// reportedGateways returns the gateways of each node: from its sessions, and from the report of its speaker.
+// reportedGateways returns the gateways of each node: from its sessions, and from the report of its
+// speaker.
 func reportedGateways(d *diagnosis.Diagnosis) map[lb.NodeName][]lb.Gateway {
 	out := map[lb.NodeName][]lb.Gateway{}
 	add := func(node lb.NodeName, g lb.Gateway) {

@@ -35,13 +35,15 @@ type Prediction struct {
 	Sessions []SessionChange `json:"sessions,omitempty"`
 	// Restarts are the sessions that need a new connection. They do not count as Lost.
 	Restarts []config.Restart `json:"restarts,omitempty"`
-	// Uncertain counts the addresses whose future owner cannot be predicted, because the current owner is not the node that the election would choose.
+	// Uncertain counts the addresses whose future owner cannot be predicted, because the current
+	// owner is not the node that the election would choose.
 	Uncertain int `json:"uncertain,omitempty"`
 
 	Unreadable []diagnosis.Unreadable `json:"unreadable,omitempty"`
 }
 
-// ServiceChange is a Service that gets, loses or changes addresses, or that becomes less reachable for clients.
+// ServiceChange is a Service that gets, loses or changes addresses, or that becomes less reachable
+// for clients.
 type ServiceChange struct {
 	Service string       `json:"service"`
 	Before  []netip.Addr `json:"before,omitempty"`
@@ -50,7 +52,8 @@ type ServiceChange struct {
 	Why string `json:"why,omitempty"`
 }
 
-// OwnerChange is an address that gets another layer 2 owner. Before or After is empty if no node announces the address.
+// OwnerChange is an address that gets another layer 2 owner. Before or After is empty if no node
+// announces the address.
 type OwnerChange struct {
 	Address netip.Addr  `json:"address"`
 	Service string      `json:"service"`
@@ -58,13 +61,15 @@ type OwnerChange struct {
 	After   lb.NodeName `json:"after"`
 }
 
-// RouteChange is a route that is new or withdrawn. A route whose attributes or nodes change appears twice: as withdrawn and as new.
+// RouteChange is a route that is new or withdrawn. A route whose attributes or nodes change appears
+// twice: as withdrawn and as new.
 type RouteChange struct {
 	diagnosis.Route
 	Withdrawn bool `json:"withdrawn"`
 }
 
-// CheckPredictable returns an error if the user cannot read some of the objects that a prediction needs.
+// CheckPredictable returns an error if the user cannot read some of the objects that a prediction
+// needs.
 func CheckPredictable(c diagnosis.Cluster) error {
 	var missing []string
 	for _, u := range c.Unreadable {
@@ -78,8 +83,9 @@ func CheckPredictable(c diagnosis.Cluster) error {
 	return nil
 }
 
-// Predict returns what changes from one state of a cluster to another. It runs the code of the controller and the speakers on both states, so that
-// the results differ only by the effects of the change.
+// Predict returns what changes from one state of a cluster to another. It runs the code of the
+// controller and the speakers on both states, so that the results differ only by the effects of the
+// change.
 func Predict(before, after diagnosis.Cluster) Prediction {
 	allocator := ipam.NewAllocator()
 	allocator.SetReuseDelay(before.DurationFlag(diagnosis.Controller, "address-reuse-delay", ipam.DefaultReuseDelay))
@@ -107,7 +113,8 @@ func Predict(before, after diagnosis.Cluster) Prediction {
 	return p
 }
 
-// fullPools describes the pools with autoAssign that have no free address. The allocator has assigned the Services of that state.
+// fullPools describes the pools with autoAssign that have no free address. The allocator has
+// assigned the Services of that state.
 func fullPools(a *ipam.Allocator, s settled) (out []string) {
 	for i, u := range a.Usage() {
 		configured := s.View.Config.Pools[i]
@@ -136,7 +143,8 @@ func stillPending(now, then settled) (out []string) {
 	return lb.FirstWarnings(out)
 }
 
-// shortfalls describes the Services that get only some of several addresses. The allocator has assigned these Services.
+// shortfalls describes the Services that get only some of several addresses. The allocator has
+// assigned these Services.
 func shortfalls(a *ipam.Allocator, services []diagnosis.Service) (out []string) {
 	for _, s := range services {
 		if !s.Request.AsksForSeveral() || len(s.Addresses) == 0 {
@@ -150,7 +158,8 @@ func shortfalls(a *ipam.Allocator, services []diagnosis.Service) (out []string) 
 	return out
 }
 
-// serviceChanges returns the Services that get other addresses or become less reachable. "now" is the state before the change, "then" the state after it.
+// serviceChanges returns the Services that get other addresses or become less reachable. "now" is
+// the state before the change, "then" the state after it.
 func serviceChanges(now, then settled) []ServiceChange {
 	before := map[lb.ServiceKey]diagnosis.Service{}
 	for _, s := range now.Services {
@@ -178,15 +187,16 @@ func serviceChanges(now, then settled) []ServiceChange {
 	return out
 }
 
-// staysOnNodes reports whether a Service on the addresses of nodes keeps some address in each of its families.
+// staysOnNodes reports whether a Service on the addresses of nodes keeps some address in each of
+// its families.
 func staysOnNodes(before, after diagnosis.Service) bool {
 	return before.OnNodes && after.OnNodes && !slices.ContainsFunc(before.NodeAddresses, func(a netip.Addr) bool {
 		return !slices.ContainsFunc(after.NodeAddresses, func(b netip.Addr) bool { return a.Is4() == b.Is4() })
 	})
 }
 
-// announcementLoss describes how a change makes a Service less reachable, or returns "". For a new Service, each unannounced
-// address counts as a loss.
+// announcementLoss describes how a change makes a Service less reachable, or returns "". For a new
+// Service, each unannounced address counts as a loss.
 func announcementLoss(now, then settled, s diagnosis.Service, existed bool) string {
 	var unannounced []netip.Addr
 	var losses []string
@@ -212,8 +222,8 @@ func announcementLoss(now, then settled, s diagnosis.Service, existed bool) stri
 	return strings.Join(losses, "; ")
 }
 
-// ownerChanges compares the layer 2 owners. It also counts the addresses that it cannot compare, because the reported
-// owner differs from the elected owner.
+// ownerChanges compares the layer 2 owners. It also counts the addresses that it cannot compare,
+// because the reported owner differs from the elected owner.
 func ownerChanges(now, then settled) (out []OwnerChange, uncertain int) {
 	reported := map[diagnosis.ServiceAddress]lb.NodeName{}
 	for _, s := range now.Services {

@@ -10,7 +10,8 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis/prediction"
 )
 
-// The first Service has the only address of the pool, and the second Service waits for that address. Both Services are deleted.
+// The first Service has the only address of the pool, and the second Service waits for that
+// address. Both Services are deleted.
 func TestPredictTheDeletionOfAllServices(t *testing.T) {
 	before := diagnosistest.Large()
 	before.Objects.Pools[0].Spec.Addresses = []string{"10.0.0.0/32"}

@@ -24,7 +24,8 @@ func restarts(now, then settled) (out []config.Restart) {
 	return out
 }
 
-// withChangedPasswords returns the peers, with another placeholder for the password in each of the ChangedSecrets.
+// withChangedPasswords returns the peers, with another placeholder for the password in each of the
+// ChangedSecrets.
 func withChangedPasswords(d *diagnosis.Diagnosis) []lb.Peer {
 	peers := slices.Clone(d.View.Config.Peers)
 	for _, name := range d.ChangedSecrets {

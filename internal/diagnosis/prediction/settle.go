@@ -11,20 +11,24 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// settled is the predicted state of a cluster after the controller has assigned all addresses and the speakers have announced them. The prediction
-// assumes that Ready speakers work. If the networks of a node are unknown, it assumes that the node is connected to the network of every Service address.
+// settled is the predicted state of a cluster after the controller has assigned all addresses and
+// the speakers have announced them. The prediction assumes that Ready speakers work. If the
+// networks of a node are unknown, it assumes that the node is connected to the network of every
+// Service address.
 type settled struct {
 	*diagnosis.Diagnosis
 	// refusals holds, for each Service, why it lost an address or got none.
 	refusals map[lb.ServiceKey]string
-	// owners are the nodes that announce the addresses over layer 2. advertised marks the addresses that have a BGP route.
+	// owners are the nodes that announce the addresses over layer 2. advertised marks the addresses
+	// that have a BGP route.
 	owners     map[diagnosis.ServiceAddress]owner
 	advertised map[diagnosis.ServiceAddress]bool
 	routes     []diagnosis.Route
 	found      []FoundSession
 }
 
-// owner is a node that announces an address over layer 2. The fields "score" and "problem" come from [plan.Planner.ExplainOwner].
+// owner is a node that announces an address over layer 2. The fields "score" and "problem" come
+// from [plan.Planner.ExplainOwner].
 type owner struct {
 	node    lb.NodeName
 	score   int
@@ -89,8 +93,8 @@ func (s settled) whyUnannounced(service diagnosis.Service, addresses []netip.Add
 	return why.Message
 }
 
-// assign chooses the addresses of all Services, as the controller does after a change of the pools. It also returns why Services
-// lose addresses or get none.
+// assign chooses the addresses of all Services, as the controller does after a change of the pools.
+// It also returns why Services lose addresses or get none.
 func assign(d *diagnosis.Diagnosis, a *ipam.Allocator, services []diagnosis.Service) ([]diagnosis.Service, map[lb.ServiceKey]string) {
 	c := d.View.Config
 	out := slices.Clone(services)
@@ -125,8 +129,8 @@ func assign(d *diagnosis.Diagnosis, a *ipam.Allocator, services []diagnosis.Serv
 	return out, why
 }
 
-// keepAddresses returns a copy of "after" in which each Service has the addresses that it had in "before". It releases the addresses of
-// deleted Services.
+// keepAddresses returns a copy of "after" in which each Service has the addresses that it had in
+// "before". It releases the addresses of deleted Services.
 func keepAddresses(a *ipam.Allocator, before, after []diagnosis.Service) []diagnosis.Service {
 	had := map[lb.ServiceKey]diagnosis.Service{}
 	for _, s := range before {
@@ -149,7 +153,8 @@ func keepAddresses(a *ipam.Allocator, before, after []diagnosis.Service) []diagn
 	return out
 }
 
-// electOwners returns the node that wins the election for each address. It omits an address if the winner has no usable interface for that address.
+// electOwners returns the node that wins the election for each address. It omits an address if the
+// winner has no usable interface for that address.
 func electOwners(view plan.View, services []plan.ServiceEndpoints) map[diagnosis.ServiceAddress]owner {
 	index := plan.NewAddressIndex()
 	byKey := map[lb.ServiceKey]plan.ServiceEndpoints{}
@@ -169,7 +174,8 @@ func electOwners(view plan.View, services []plan.ServiceEndpoints) map[diagnosis
 			decided[member] = true
 			group = append(group, byKey[member])
 		}
-		// Ask the planner of each node in turn. If the group has only one Service, stop as soon as the first address of that Service has an owner.
+		// Ask the planner of each node in turn. If the group has only one Service, stop as soon as
+		// the first address of that Service has an owner.
 		for i := 0; i < len(planners) && (out[diagnosis.ServiceAddress{Service: key, Address: addresses[0]}].node == "" || len(group) > 1); i++ {
 			if planners[i] == nil {
 				planners[i] = diagnosis.PlannerOf(view.Nodes[i].Name, view)
@@ -187,8 +193,8 @@ func electOwners(view plan.View, services []plan.ServiceEndpoints) map[diagnosis
 	return out
 }
 
-// listNodes sets the addresses of the Services that have their ports on nodes, as the controller does. It adds the
-// reason for a Service that loses some of them.
+// listNodes sets the addresses of the Services that have their ports on nodes, as the controller
+// does. It adds the reason for a Service that loses some of them.
 func listNodes(d *diagnosis.Diagnosis, a *ipam.Allocator, services []diagnosis.Service, why map[lb.ServiceKey]string) {
 	troubles := map[lb.NodeName]ipam.Trouble{}
 	for _, n := range d.Objects.Nodes {

@@ -14,20 +14,24 @@ import (
 const (
 	// MaxProposed limits the size of a proposed range.
 	MaxProposed = 200
-	// maxCandidates limits the addresses of a network that are considered, and askedAtOnce those in one question.
+	// maxCandidates limits the addresses of a network that are considered, and askedAtOnce those in
+	// one question.
 	maxCandidates, askedAtOnce = 1024, 32
-	// keptForRouters is the number of addresses at each end of a large IPv4 network, the outermost included, that routers often have.
+	// keptForRouters is the number of addresses at each end of a large IPv4 network, the outermost
+	// included, that routers often have.
 	keptForRouters = 5
 )
 
 // Answers is the result of asking a network which addresses are in use.
 type Answers struct {
 	Used []netip.Addr
-	// Method tells people how the addresses were asked. If they were not, it is empty, and Obstacle says why.
+	// Method tells people how the addresses were asked. If they were not, it is empty, and Obstacle
+	// says why.
 	Method, Obstacle string
 }
 
-// AskFunc finds out which of some addresses of a network answer. The addresses of nodes in that network show whether it can be reached at all.
+// AskFunc finds out which of some addresses of a network answer. The addresses of nodes in that
+// network show whether it can be reached at all.
 type AskFunc func(network netip.Prefix, nodes, addresses []netip.Addr) Answers
 
 // takenAddresses returns the addresses that the cluster shows to be in use, or to be promised.
@@ -81,7 +85,8 @@ func rangesOfPools(d *diagnosis.Diagnosis) (out []lb.Range) {
 
 func hostBits(network netip.Prefix) int { return network.Addr().BitLen() - network.Bits() }
 
-// highCandidates returns addresses that are not taken, the highest first: DHCP ranges and fixed addresses of servers are more often low.
+// highCandidates returns addresses that are not taken, the highest first: DHCP ranges and fixed
+// addresses of servers are more often low.
 func highCandidates(network netip.Prefix, taken *netipx.IPSet) []netip.Addr {
 	return candidates(network, taken, highestCandidate(network), netip.Addr.Prev)
 }
@@ -133,8 +138,8 @@ func defaultSize(network netip.Prefix) int {
 	return min(usual, max(1, 1<<min(hostBits(network), 8)/4))
 }
 
-// findRange returns consecutive addresses that do not answer, in the order of "free". If there are fewer than "size", it returns as many as possible.
-// It asks no further than it must.
+// findRange returns consecutive addresses that do not answer, in the order of "free". If there are
+// fewer than "size", it returns as many as possible. It asks no further than it must.
 func findRange(n nodeNetwork, free []netip.Addr, size int, ask AskFunc) (best []netip.Addr, all Answers) {
 	var run []netip.Addr
 	for some := range slices.Chunk(free, askedAtOnce) {

@@ -32,7 +32,8 @@ func (n nodeNetwork) nodes() (out []lb.NodeName) {
 	return lb.SortedSet(out)
 }
 
-// isMain reports whether clients are likely to reach the network. Other networks are often for storage or for virtual machines.
+// isMain reports whether clients are likely to reach the network. Other networks are often for
+// storage or for virtual machines.
 func (n nodeNetwork) isMain() bool { return n.hasGateway || len(n.nodeAddresses) > 0 }
 
 // carrierSpace is for carrier-grade NAT (RFC 6598).
@@ -44,7 +45,8 @@ func (n nodeNetwork) isPublicIPv4() bool {
 	return a.Is4() && !a.IsPrivate() && !carrierSpace.Contains(a)
 }
 
-// nodeNetworks returns the networks that could have a pool. Those with more addresses of nodes come first, and private ones before public ones.
+// nodeNetworks returns the networks that could have a pool. Those with more addresses of nodes come
+// first, and private ones before public ones.
 func nodeNetworks(d *diagnosis.Diagnosis) (out []nodeNetwork) {
 	links := map[netip.Prefix][]nodeLink{}
 	for node, networks := range d.Objects.NodeNetworks {
@@ -78,7 +80,8 @@ func publicity(p netip.Prefix) int {
 	return 1
 }
 
-// lan holds networks on the same links: at most one of each IP family, IPv4 first. A dual-stack Service needs both in one pool.
+// lan holds networks on the same links: at most one of each IP family, IPv4 first. A dual-stack
+// Service needs both in one pool.
 type lan []nodeNetwork
 
 func (l lan) sharesLink(n nodeNetwork) bool {
@@ -91,8 +94,9 @@ func (l lan) hasFamily(a netip.Addr) bool {
 	return slices.ContainsFunc(l, func(n nodeNetwork) bool { return n.prefix.Addr().Is4() == a.Is4() })
 }
 
-// groupLANs puts networks on the same links together. Each wanted network gets a LAN, unless a better one of its family is on its links.
-// Each other network only completes a LAN that lacks its family.
+// groupLANs puts networks on the same links together. Each wanted network gets a LAN, unless a
+// better one of its family is on its links. Each other network only completes a LAN that lacks its
+// family.
 func groupLANs(wanted, others []nodeNetwork) (lans []lan, unused []nodeNetwork) {
 	for k, n := range slices.Concat(wanted, others) {
 		i := slices.IndexFunc(lans, func(l lan) bool { return l.sharesLink(n) })

@@ -24,7 +24,8 @@ import (
 
 // Wish holds what the user asks of a [Proposal].
 type Wish struct {
-	// Networks get a pool, even if they have one. If it is empty, the main networks of the nodes get one, unless they have one.
+	// Networks get a pool, even if they have one. If it is empty, the main networks of the nodes
+	// get one, unless they have one.
 	Networks []netip.Prefix
 	// Size is the number of addresses in each range. With 0, it depends on the network.
 	Size          int
@@ -47,7 +48,8 @@ type Proposal struct {
 	Warned bool
 }
 
-// ProposedPool is a new pool with ranges and an L2Advertisement, a new pool with nodeAddresses, or only the L2Advertisement for an existing pool.
+// ProposedPool is a new pool with ranges and an L2Advertisement, a new pool with nodeAddresses, or
+// only the L2Advertisement for an existing pool.
 type ProposedPool struct {
 	Name          string
 	Ranges        []string
@@ -69,7 +71,8 @@ func AwaitedSpeakers(c diagnosis.Cluster) (out []lb.NodeName) {
 	return out
 }
 
-// CheckProposable returns an error if Herald is not installed, or if the user cannot read what a proposal must avoid.
+// CheckProposable returns an error if Herald is not installed, or if the user cannot read what a
+// proposal must avoid.
 func CheckProposable(c diagnosis.Cluster) error {
 	if slices.Contains(c.Unreadable, diagnosis.Unreadable{Kind: "IPAddressPool", Reason: diagnosis.MissingCRD}) {
 		return errors.New("the cluster lacks the CRD of IPAddressPools: install Herald first")
@@ -177,7 +180,8 @@ func (p *proposer) addMainNetworks() error {
 	return p.addNodeAddresses()
 }
 
-// firstFamily returns an address of the cluster's primary IP family. The kubelet lists that family first.
+// firstFamily returns an address of the cluster's primary IP family. The kubelet lists that family
+// first.
 func firstFamily(d *diagnosis.Diagnosis) netip.Addr {
 	for _, n := range d.View.Nodes {
 		if len(n.Addresses) > 0 && d.Objects.HasFamily(n.Addresses[0]) {
@@ -197,7 +201,8 @@ func (p *proposer) poolsIn(l lan) []lb.Pool {
 	return slices.DeleteFunc(slices.Clone(p.d.View.Config.Pools), func(pool lb.Pool) bool { return !slices.ContainsFunc(pool.Ranges, inLAN) })
 }
 
-// keepPools notes the existing pools of a LAN, and adds the advertisements that they lack. It returns false if there is no pool.
+// keepPools notes the existing pools of a LAN, and adds the advertisements that they lack. It
+// returns false if there is no pool.
 func (p *proposer) keepPools(l lan) bool {
 	pools := p.poolsIn(l)
 	for _, pool := range pools {

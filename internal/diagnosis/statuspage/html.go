@@ -8,11 +8,12 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis"
 )
 
-// document collects HTML. Package html/template would make the controller 10 MB larger: the linker would keep the methods of all types, because a
-// template could call them.
+// document collects HTML. Package html/template would make the controller 10 MB larger: the linker
+// would keep the methods of all types, because a template could call them.
 type document struct{ strings.Builder }
 
-// add appends HTML, and replaces each %v with a value. It escapes the values for use in text and in double-quoted attributes.
+// add appends HTML, and replaces each %v with a value. It escapes the values for use in text and in
+// double-quoted attributes.
 func (d *document) add(format string, values ...any) {
 	for i, v := range values {
 		values[i] = html.EscapeString(fmt.Sprint(v))
@@ -71,7 +72,8 @@ func (d *document) span(class diagnosis.Health, text string) {
 	d.add(`<span class="%v">%v</span>`, class, text)
 }
 
-// addTable adds a table, and calls addRow for each element of rows. It adds nothing if there are no rows.
+// addTable adds a table, and calls addRow for each element of rows. It adds nothing if there are no
+// rows.
 func addTable[T any](d *document, label string, columns []string, rows []T, addRow func(T)) {
 	if len(rows) == 0 {
 		return
@@ -90,8 +92,8 @@ func addTable[T any](d *document, label string, columns []string, rows []T, addR
 // maxRows limits the rows of the tables that can have thousands of entries.
 const maxRows = 100
 
-// addLongTable is like addTable, but adds at most maxRows rows. If it omits rows, it adds a note such as "5 more".
-// The argument "more" is appended to that note.
+// addLongTable is like addTable, but adds at most maxRows rows. If it omits rows, it adds a note
+// such as "5 more". The argument "more" is appended to that note.
 func addLongTable[T any](d *document, label string, columns []string, rows []T, more string, addRow func(T)) {
 	addTable(d, label, columns, rows[:min(maxRows, len(rows))], addRow)
 	if len(rows) > maxRows {
@@ -108,7 +110,8 @@ func (d *document) row(cells ...any) {
 	d.add("</tr>\n")
 }
 
-// healthOf returns diagnosis.Bad for a problem, and diagnosis.Unknown if the necessary objects could not be read.
+// healthOf returns diagnosis.Bad for a problem, and diagnosis.Unknown if the necessary objects
+// could not be read.
 func healthOf(problem, unknown bool) diagnosis.Health {
 	switch {
 	case problem:

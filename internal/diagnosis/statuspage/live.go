@@ -9,11 +9,12 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// reconnectPause is how long a browser waits before it reconnects, if the cluster or this program does not answer.
+// reconnectPause is how long a browser waits before it reconnects, if the cluster or this program
+// does not answer.
 const reconnectPause = 10 * time.Second
 
-// changes sends the number of the newest state to an open page: immediately, and again after each change in the cluster.
-// On a new number, static/live.js reloads the page.
+// changes sends the number of the newest state to an open page: immediately, and again after each
+// change in the cluster. On a new number, static/live.js reloads the page.
 // https://html.spec.whatwg.org/multipage/server-sent-events.html
 func (s *Server) changes(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/event-stream")
@@ -61,8 +62,9 @@ func (s *Server) next(ctx context.Context, last *state) (*state, error) {
 	return newest, err
 }
 
-// pause returns how long to wait before the next read of the cluster. The longer the last read took, the longer the pause. A large
-// cluster changes all the time, and would otherwise be read without a break.
+// pause returns how long to wait before the next read of the cluster. The longer the last read
+// took, the longer the pause. A large cluster changes all the time, and would otherwise be read
+// without a break.
 func (s *state) pause() time.Duration {
 	return min(10*time.Second, max(200*time.Millisecond, 5*s.took))
 }

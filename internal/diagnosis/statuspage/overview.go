@@ -10,7 +10,8 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis"
 )
 
-// overviewPage shows the whole cluster, and the Services whose name, address or node matches the search text.
+// overviewPage shows the whole cluster, and the Services whose name, address or node matches the
+// search text.
 func overviewPage(s *state, search string) string {
 	var d document
 	o := s.diagnosis.Overview()
@@ -43,7 +44,8 @@ func (d *document) notes(notes []diagnosis.Problem) {
 	}
 }
 
-// apiAddresses adds the addresses of the API server. "asked" is empty if the server of the page does not ask the members.
+// apiAddresses adds the addresses of the API server. "asked" is empty if the server of the page
+// does not ask the members.
 func (d *document) apiAddresses(asked []diagnosis.APIAddress, all []netip.Addr) {
 	if len(all) == 0 {
 		return
@@ -125,7 +127,8 @@ func (d *document) cell(value any, class string, unknown bool) {
 	d.add(`<td class="%v">%v</td>`, class, value)
 }
 
-// shade returns the CSS class of a cell that counts addresses, from "load0" (no address) to "load4" (at least a quarter of the total).
+// shade returns the CSS class of a cell that counts addresses, from "load0" (no address) to "load4"
+// (at least a quarter of the total).
 func shade(count, total int) string {
 	if count == 0 {
 		return "load0"

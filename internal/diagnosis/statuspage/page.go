@@ -1,4 +1,5 @@
-// Package statuspage serves web pages with the state of Herald. It reads the cluster only while somebody views the pages.
+// Package statuspage serves web pages with the state of Herald. It reads the cluster only while
+// somebody views the pages.
 package statuspage
 
 import (
@@ -17,21 +18,25 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis/clusterreader"
 )
 
-// Server serves the pages under "/". Their links are relative, so a wrapping handler may remove a prefix from the path.
+// Server serves the pages under "/". Their links are relative, so a wrapping handler may remove a
+// prefix from the path.
 type Server struct {
-	// AddAPIMembers asks the pods that provide the address of the API server. If it is nil, the pages show the address without its owner.
+	// AddAPIMembers asks the pods that provide the address of the API server. If it is nil, the
+	// pages show the address without its owner.
 	AddAPIMembers func(context.Context, *clusterreader.Reader) error
 
 	mux       *http.ServeMux
 	newReader func() *clusterreader.Reader
 
-	// mu guards the fields "state" and "listeners". It also lets only one page render at a time: a Diagnosis is not safe for concurrent use, and
-	// rendering a large cluster takes a lot of memory.
+	// mu guards the fields "state" and "listeners". It also lets only one page render at a time: a
+	// Diagnosis is not safe for concurrent use, and rendering a large cluster takes a lot of memory.
 	mu    sync.Mutex
 	state *state
-	// listeners counts the open pages that wait for changes. While the count is above 0, the state is kept up to date.
+	// listeners counts the open pages that wait for changes. While the count is above 0, the state
+	// is kept up to date.
 	listeners int
-	// The field "following" is a semaphore. The listener that holds it waits for the next change, and reads the cluster for all listeners.
+	// The field "following" is a semaphore. The listener that holds it waits for the next change,
+	// and reads the cluster for all listeners.
 	following chan struct{}
 }
 
@@ -53,8 +58,9 @@ var started = time.Now()
 //go:embed static
 var static embed.FS
 
-// New returns a server that reads the cluster through c. The two strings are Herald's namespace and the user's namespace. If c has no
-// permission to list all Services, the pages show only the Services in the user's namespace.
+// New returns a server that reads the cluster through c. The two strings are Herald's namespace and
+// the user's namespace. If c has no permission to list all Services, the pages show only the
+// Services in the user's namespace.
 func New(c client.WithWatch, herald, user string) *Server {
 	s := &Server{mux: http.NewServeMux(), following: make(chan struct{}, 1)}
 	s.newReader = func() *clusterreader.Reader { return clusterreader.New(c, herald, user) }
@@ -67,7 +73,8 @@ func New(c client.WithWatch, herald, user string) *Server {
 	return s
 }
 
-// ServeHTTP serves pages that load nothing from other sites, and that no other site can show in a frame.
+// ServeHTTP serves pages that load nothing from other sites, and that no other site can show in a
+// frame.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	header := w.Header()
 	header.Set("Content-Security-Policy", "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'")
@@ -77,7 +84,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mux.ServeHTTP(w, r)
 }
 
-// maxAge is how long a state is reused if no page is waiting for changes. States are reused because reading a large cluster takes seconds.
+// maxAge is how long a state is reused if no page is waiting for changes. States are reused because
+// reading a large cluster takes seconds.
 const maxAge = 5 * time.Second
 
 // Refresh reads the cluster if the cached state may be too old.

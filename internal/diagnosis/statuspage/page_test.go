@@ -42,7 +42,8 @@ func (c *emptyCluster) Watch(context.Context, client.ObjectList, ...client.ListO
 	return c.watches[len(c.watches)-1], nil
 }
 
-// The controller serves the pages. It must not read the cluster while no page is open, and all open pages must share each read.
+// The controller serves the pages. It must not read the cluster while no page is open, and all open
+// pages must share each read.
 func TestOpenPagesShareEachReadOfTheCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &emptyCluster{}

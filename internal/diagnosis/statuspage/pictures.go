@@ -11,21 +11,25 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// bar is a rectangle in the picture of a pool, and stands for a range of addresses. Its height shows what fraction of the range is in use.
+// bar is a rectangle in the picture of a pool, and stands for a range of addresses. Its height
+// shows what fraction of the range is in use.
 type bar struct {
 	x, width int
 	height   float64
-	// class is "" for addresses in use, "never" for addresses that the pool never assigns, and "reserved" for reserved addresses.
+	// class is "" for addresses in use, "never" for addresses that the pool never assigns, and
+	// "reserved" for reserved addresses.
 	class string
 }
 
 const (
 	stripHeight = 10
-	// leastHeight is the minimum height of a bar, so that the bar is visible even if only one of its many addresses is in use.
+	// leastHeight is the minimum height of a bar, so that the bar is visible even if only one of
+	// its many addresses is in use.
 	leastHeight = 2
 )
 
-// strip shows one IP family of a pool: the number of addresses in use, and a picture of all addresses from the first to the last.
+// strip shows one IP family of a pool: the number of addresses in use, and a picture of all
+// addresses from the first to the last.
 func (d *document) strip(pool lb.PoolName, family string, assigned, available, reserved int64, m diagnosis.UsageMap) {
 	inUse := diagnosis.InUse(assigned, available)
 	if inUse == "" {
@@ -47,7 +51,8 @@ func (d *document) strip(pool lb.PoolName, family string, assigned, available, r
 	d.add("</svg>")
 }
 
-// bars returns the bars of a pool's picture. Adjacent ranges that look the same share one bar. Free addresses get no bar.
+// bars returns the bars of a pool's picture. Adjacent ranges that look the same share one bar. Free
+// addresses get no bar.
 func bars(m diagnosis.UsageMap) (out []bar) {
 	for i, used := range m.Used {
 		b := bar{x: i, width: 1}
@@ -71,7 +76,8 @@ func bars(m diagnosis.UsageMap) (out []bar) {
 	return out
 }
 
-// The coordinates of the timeline's plot area, in viewBox units. Events without a measured outage are drawn below this area.
+// The coordinates of the timeline's plot area, in viewBox units. Events without a measured outage
+// are drawn below this area.
 const (
 	plotLeft, plotRight = 70, 770
 	plotTop, plotBottom = 10, 130
@@ -92,8 +98,8 @@ type event struct {
 	isSession bool
 }
 
-// timeline adds a picture of the last hour, or of a longer time if there are older events. The x axis shows the time, and the y
-// axis the length of the outage.
+// timeline adds a picture of the last hour, or of a longer time if there are older events. The x
+// axis shows the time, and the y axis the length of the outage.
 func (d *document) timeline(all diagnosis.Moves, now time.Time) {
 	var events []event
 	for _, m := range all.Moves {

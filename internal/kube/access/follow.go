@@ -26,18 +26,21 @@ func Selected(c client.WithWatch, list client.ObjectList, options ...client.List
 
 // Follower gets what [Follow] sees. Follow calls one function at a time. Only Event is required.
 type Follower struct {
-	// Event gets each event about an object. If it fails, Follow ends the watch, so that the next watch shows the objects again.
+	// Event gets each event about an object. If it fails, Follow ends the watch, so that the next
+	// watch shows the objects again.
 	Event func(watch.Event) error
 	// Opened is called before the first event of each watch.
 	Opened func()
-	// CatchUp is called after each period without a watch, in which changes went unnoticed. If it fails, the next watch waits for another period.
+	// CatchUp is called after each period without a watch, in which changes went unnoticed. If it
+	// fails, the next watch waits for another period.
 	CatchUp func() error
 	// Denied is called when access begins to count as denied, by the same rule as in [Await].
 	Denied func()
 }
 
-// Follow watches a source until ctx ends, and passes on its events. The API server ends every watch after some time. Follow opens the next one
-// after a period, and tries less often while access is denied. Unlike an informer, it needs no permission to list.
+// Follow watches a source until ctx ends, and passes on its events. The API server ends every watch
+// after some time. Follow opens the next one after a period, and tries less often while access is
+// denied. Unlike an informer, it needs no permission to list.
 func Follow(ctx context.Context, source Source, period time.Duration, f Follower) {
 	attempts := newAttempts(period, f.Denied)
 	var due time.Time

@@ -17,9 +17,11 @@ const (
 	longestRest = 6 * time.Hour
 )
 
-// Recheck calls check at the start, after each change in a source, and after each signal of "changed", which may be nil. Between changes, it
-// repeats the call after pauses that double, beginning with "period", so that work that has to wait gets done. While a source cannot be watched, as
-// with older RBAC roles, it calls check once per period. Recheck returns the first error of check, or nil when ctx ends.
+// Recheck calls check at the start, after each change in a source, and after each signal of
+// "changed", which may be nil. Between changes, it repeats the call after pauses that double,
+// beginning with "period", so that work that has to wait gets done. While a source cannot be
+// watched, as with older RBAC roles, it calls check once per period. Recheck returns the first
+// error of check, or nil when ctx ends.
 func Recheck(ctx context.Context, period time.Duration, changed wake.Signal, check func(context.Context) error, sources ...Source) error {
 	if changed == nil {
 		changed = wake.New()

@@ -27,7 +27,8 @@ func Permits(ctx context.Context, c authorization.SubjectAccessReviewInterface, 
 }
 
 const (
-	// reviewPace (per second) and reviewBurst limit the requests to the API server, because any pod can cause a review by calling the webhook.
+	// reviewPace (per second) and reviewBurst limit the requests to the API server, because any pod
+	// can cause a review by calling the webhook.
 	reviewPace, reviewBurst = 10, 50
 	// answerTTL is how long an answer is cached. maxAnswers is the size of the cache.
 	answerTTL  = 30 * time.Second
@@ -46,8 +47,8 @@ func NewReviews(c authorization.AuthorizationV1Interface) Reviews {
 	return Reviews{c, rate.NewLimiter(reviewPace, reviewBurst), cache.NewLRUExpireCache(maxAnswers)}
 }
 
-// MayRead reports whether a user may get all objects of a resource in a namespace. An empty namespace means all namespaces. MayRead returns
-// false if the review fails or exceeds the rate limit.
+// MayRead reports whether a user may get all objects of a resource in a namespace. An empty
+// namespace means all namespaces. MayRead returns false if the review fails or exceeds the rate limit.
 func (r Reviews) MayRead(ctx context.Context, user authenticationv1.UserInfo, group, resource, namespace string) bool {
 	what := authorizationv1.ResourceAttributes{Verb: "get", Group: group, Resource: resource, Namespace: namespace}
 	key := fmt.Sprintf("%q", []any{user, what})
@@ -67,8 +68,10 @@ func (r Reviews) MayRead(ctx context.Context, user authenticationv1.UserInfo, gr
 	return allowed
 }
 
-// forbiddenByRoles reports whether the roles of this process lack the permission for SubjectAccessReviews. A denied request does not prove
-// this: an API server that has just started denies everything. Such a server also denies the SelfSubjectAccessReview, which every user may create.
+// forbiddenByRoles reports whether the roles of this process lack the permission for
+// SubjectAccessReviews. A denied request does not prove this: an API server that has just started
+// denies everything. Such a server also denies the SelfSubjectAccessReview, which every user may
+// create.
 func (r Reviews) forbiddenByRoles(ctx context.Context) bool {
 	what := authorizationv1.ResourceAttributes{Verb: "create", Group: authorizationv1.GroupName, Resource: "subjectaccessreviews"}
 	question := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &what}}

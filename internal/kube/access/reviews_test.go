@@ -11,7 +11,8 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 )
 
-// If an access review exceeds the rate limit, the webhook hides why it denies a change. So a burst of changes must not use up that limit.
+// If an access review exceeds the rate limit, the webhook hides why it denies a change. So a burst
+// of changes must not use up that limit.
 func TestManyReviewsForAUserNeedOneRequest(t *testing.T) {
 	api := &fake.FakeAuthorizationV1{Fake: &clienttesting.Fake{}}
 	requests := 0

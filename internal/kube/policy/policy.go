@@ -1,5 +1,6 @@
-// Package policy finds out whether the admission policies of Herald work. It sends dry runs of requests that they must refuse. The controller
-// tries its own account, and the plugin impersonates those of controller and speaker.
+// Package policy finds out whether the admission policies of Herald work. It sends dry runs of
+// requests that they must refuse. The controller tries its own account, and the plugin impersonates
+// those of controller and speaker.
 package policy
 
 import (
@@ -25,20 +26,23 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 )
 
-// ErrUnconfined means that the API server accepts a request that one of Herald's admission policies must refuse.
+// ErrUnconfined means that the API server accepts a request that one of Herald's admission policies
+// must refuse.
 var ErrUnconfined = errors.New("no admission policy confines this service account")
 
 // testLabel is a harmless change that the controller's policies forbid.
 var testLabel = client.RawPatch(types.MergePatchType, []byte(`{"metadata": {"labels": {"metallb.io/test-of-the-policy": "dry-run"}}}`))
 
-// TryPod tests the policy in config/deadpods: it changes a label through the status of a pod, as a dry run. It returns nil if the policy refuses that.
+// TryPod tests the policy in config/deadpods: it changes a label through the status of a pod, as a
+// dry run. It returns nil if the policy refuses that.
 func TryPod(ctx context.Context, c client.Client, pod *corev1.Pod) error {
 	err := c.Status().Patch(ctx, pod.DeepCopy(), testLabel, client.DryRunAll)
 	return refusedByPolicy(err, "Herald may ")
 }
 
-// TrySlice tests each rule of the policy for EndpointSlices in config/deadpods: it changes a label, the ports and an address, in three dry
-// runs. It returns nil if the policy refuses them all. The slice must have an endpoint.
+// TrySlice tests each rule of the policy for EndpointSlices in config/deadpods: it changes a label,
+// the ports and an address, in three dry runs. It returns nil if the policy refuses them all. The
+// slice must have an endpoint.
 func TrySlice(ctx context.Context, c client.Client, slice *discoveryv1.EndpointSlice) error {
 	const name = "test-of-the-policy"
 	address := "192.0.2.255"
@@ -65,7 +69,8 @@ func TrySlice(ctx context.Context, c client.Client, slice *discoveryv1.EndpointS
 	return cmp.Or(results...)
 }
 
-// SliceForTest returns a slice for [TrySlice], or nil if it finds none among the first few of a namespace.
+// SliceForTest returns a slice for [TrySlice], or nil if it finds none among the first few of a
+// namespace.
 func SliceForTest(ctx context.Context, api client.Reader, namespace string) (*discoveryv1.EndpointSlice, error) {
 	var list discoveryv1.EndpointSliceList
 	err := api.List(ctx, &list, client.InNamespace(namespace), client.MatchingLabels{discoveryv1.LabelManagedBy: kube.SliceController}, client.Limit(20))
@@ -80,8 +85,9 @@ func SliceForTest(ctx context.Context, api client.Reader, namespace string) (*di
 	return nil, nil
 }
 
-// TryWrites tests the controller's policy in config/rbac: it creates a foreign Secret, and labels the webhook configuration and the CRD, as
-// dry runs. It returns nil if each of them is refused by the policy or by RBAC, or finds no object.
+// TryWrites tests the controller's policy in config/rbac: it creates a foreign Secret, and labels
+// the webhook configuration and the CRD, as dry runs. It returns nil if each of them is refused by
+// the policy or by RBAC, or finds no object.
 func TryWrites(ctx context.Context, c client.Client, namespace, webhookConfiguration, crd string) error {
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "test-of-the-policy"}}
 	if err := refusedOrImpossible(c.Create(ctx, secret, client.DryRunAll)); err != nil {
@@ -105,8 +111,8 @@ func refusedOrImpossible(answer error) error {
 	return refusedByPolicy(answer, "Herald may ")
 }
 
-// TryReport tests the speakers' policy in config/rbac: it creates the ConfigurationState of a node that does not exist, as a dry run. It returns nil if
-// the policy refuses that.
+// TryReport tests the speakers' policy in config/rbac: it creates the ConfigurationState of a node
+// that does not exist, as a dry run. It returns nil if the policy refuses that.
 func TryReport(ctx context.Context, c client.Client, namespace string) error {
 	state := &v1beta1.ConfigurationState{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "speaker-test-of-the-policy"}}
 	err := c.Create(ctx, state, client.DryRunAll)
@@ -124,7 +130,8 @@ func LacksRBAC(ctx context.Context, c client.Client) bool {
 	return err == nil && review.Status.Allowed
 }
 
-// refusedByPolicy recognizes a policy by the beginning of its messages, because its name depends on the installation.
+// refusedByPolicy recognizes a policy by the beginning of its messages, because its name depends on
+// the installation.
 func refusedByPolicy(answer error, message string) error {
 	switch {
 	case answer == nil:

@@ -67,7 +67,8 @@ func (s *ConfigurationState) Report(problems []lb.Problem) {
 	s.changed.Notify()
 }
 
-// Start keeps the object up to date with the last Report until ctx ends. It waits while the CRD is missing: MetalLB before 0.15.3 lacks this CRD.
+// Start keeps the object up to date with the last Report until ctx ends. It waits while the CRD is
+// missing: MetalLB before 0.15.3 lacks this CRD.
 func (s *ConfigurationState) Start(ctx context.Context) error {
 	return s.watch.run(ctx, func(o client.Object) { s.look(o); s.changed.Notify() }, func() {
 		logger := log.With(s.logger, "kind", "ConfigurationState")
@@ -75,7 +76,8 @@ func (s *ConfigurationState) Start(ctx context.Context) error {
 	})
 }
 
-// write creates or updates the object. If another program keeps changing the object, it returns the pause before the next attempt.
+// write creates or updates the object. If another program keeps changing the object, it returns the
+// pause before the next attempt.
 func (s *ConfigurationState) write(ctx context.Context) (time.Duration, error) {
 	if s.namesSilentNode() {
 		ctx = access.Urgently(ctx)
@@ -84,9 +86,10 @@ func (s *ConfigurationState) write(ctx context.Context) (time.Duration, error) {
 	if err != nil || d.isEmpty() {
 		return 0, err
 	}
-	// The cache may not show the last write yet, and server-side apply would not fail with a conflict. A repeated write would then
-	// count as a sign of another program. So the API server has to confirm each difference that the cache shows. Once the other
-	// program is known, its changes cause no reads during a pause.
+	// The cache may not show the last write yet, and server-side apply would not fail with a
+	// conflict. A repeated write would then count as a sign of another program. So the API server
+	// has to confirm each difference that the cache shows. Once the other program is known, its
+	// changes cause no reads during a pause.
 	if !s.guard.WaitsForKnownRival(s.change(d)) {
 		d, err = s.compare(ctx, s.reader)
 		if err != nil || d.isEmpty() {
@@ -96,7 +99,8 @@ func (s *ConfigurationState) write(ctx context.Context) (time.Duration, error) {
 	return s.guard.Write(ctx, s.change(d), func() (status.Outcome, error) { return s.writeDifference(ctx, d) })
 }
 
-// namesSilentNode reports whether the controller may need the report to take the pods of a dead node out.
+// namesSilentNode reports whether the controller may need the report to take the pods of a dead
+// node out.
 func (s *ConfigurationState) namesSilentNode() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -147,7 +151,8 @@ func (d stateDifference) content() string {
 	return text.String() + string(fields)
 }
 
-// compare reads the object, and compares it with the last reports. There is no difference before the first Report.
+// compare reads the object, and compares it with the last reports. There is no difference before
+// the first Report.
 func (s *ConfigurationState) compare(ctx context.Context, source client.Reader) (stateDifference, error) {
 	s.mu.Lock()
 	reported, problems := s.reported, s.problems
@@ -173,7 +178,8 @@ func (s *ConfigurationState) owns(stored *v1beta1.ConfigurationState) bool {
 	return s.Pod == "" || slices.ContainsFunc(stored.OwnerReferences, func(o metav1.OwnerReference) bool { return o.Name == s.Pod })
 }
 
-// create creates the object, or takes it over from an earlier pod. The result "created" is false if the object already has a status.
+// create creates the object, or takes it over from an earlier pod. The result "created" is false if
+// the object already has a status.
 func (s *ConfigurationState) create(ctx context.Context) (created bool, err error) {
 	labels := map[string]string{"metallb.io/component-type": s.Component}
 	if s.Node != "" {
@@ -188,8 +194,9 @@ func (s *ConfigurationState) create(ctx context.Context) (created bool, err erro
 	return err == nil && len(stored.Status.Conditions) == 0, err
 }
 
-// apply writes one field, "metadata" or "status", by server-side apply, and returns the stored object. This kind does not use [kube.WriteStatus],
-// because tools for MetalLB expect the status to be owned by MetalLB's field managers.
+// apply writes one field, "metadata" or "status", by server-side apply, and returns the stored
+// object. This kind does not use [kube.WriteStatus], because tools for MetalLB expect the status to
+// be owned by MetalLB's field managers.
 func (s *ConfigurationState) apply(ctx context.Context, field string, value any) (*v1beta1.ConfigurationState, error) {
 	body, err := json.Marshal(map[string]any{"apiVersion": v1beta1.GroupVersion.String(), "kind": "ConfigurationState", field: value})
 	if err != nil {
@@ -231,7 +238,8 @@ func addCondition(want *v1beta1.ConfigurationStateStatus, stored []metav1.Condit
 	meta.SetStatusCondition(&want.Conditions, c)
 }
 
-// Summary returns a text with one problem per line. The text is used as the message of a condition and as the error summary.
+// Summary returns a text with one problem per line. The text is used as the message of a condition
+// and as the error summary.
 func Summary(problems []lb.Problem) string {
 	lines := make([]string, len(problems))
 	for i, p := range problems {

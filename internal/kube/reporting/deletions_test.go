@@ -16,7 +16,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// statusReporters has an entry for each kind. start() starts a writer and returns report(), which sets a different status for each n.
+// statusReporters has an entry for each kind. start() starts a writer and returns report(), which
+// sets a different status for each n.
 var statusReporters = map[string]struct {
 	object client.Object
 	start  func(*statusCluster, func(func(context.Context) error)) (report func(n int))
@@ -68,7 +69,8 @@ func TestAStatusThatAProgramKeepsDeletingIsCreatedWithPauses(t *testing.T) {
 	}
 }
 
-// A writer may wake up before its cache shows its own write. That must not count as a change by another program.
+// A writer may wake up before its cache shows its own write. That must not count as a change by
+// another program.
 func TestOwnWritesDoNotStartThePauses(t *testing.T) {
 	for kind, reporter := range statusReporters {
 		t.Run(kind, func(t *testing.T) {

@@ -18,7 +18,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// validated returns a client that checks the names and labels of written objects, as the API server does.
+// validated returns a client that checks the names and labels of written objects, as the API server
+// does.
 func validated(t *testing.T, api client.WithWatch) client.WithWatch {
 	check := func(obj client.Object, err error) error {
 		problems := validation.IsDNS1123Subdomain(obj.GetName())
@@ -40,7 +41,8 @@ func validated(t *testing.T, api client.WithWatch) client.WithWatch {
 	})
 }
 
-// The name of a Node or configuration object may have 253 characters, but a label value may have only 63.
+// The name of a Node or configuration object may have 253 characters, but a label value may have
+// only 63.
 func TestStatusObjectsAreValidWithLongNames(t *testing.T) {
 	for name, node := range map[string]string{
 		"63 characters":  strings.Repeat("n", 63),

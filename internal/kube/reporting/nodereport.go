@@ -15,8 +15,8 @@ import (
 	"github.com/herald-lb/herald/internal/report"
 )
 
-// UpdateNode changes the report of a speaker. It does not block. The function must replace pointers, slices and maps, and not change what they
-// refer to.
+// UpdateNode changes the report of a speaker. It does not block. The function must replace
+// pointers, slices and maps, and not change what they refer to.
 func (s *ConfigurationState) UpdateNode(change func(*report.Node)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -27,8 +27,9 @@ func (s *ConfigurationState) UpdateNode(change func(*report.Node)) {
 	}
 }
 
-// SetNodeProblems sets this node's problems for one reason. An empty list clears them. While there are problems,
-// the ConfigurationState has a condition whose type is the reason. SetNodeProblems does not block.
+// SetNodeProblems sets this node's problems for one reason. An empty list clears them. While there
+// are problems, the ConfigurationState has a condition whose type is the reason. SetNodeProblems
+// does not block.
 func (s *ConfigurationState) SetNodeProblems(reason lb.Reason, problems []NodeProblem) {
 	var messages []string
 	var unforwarded []report.Unforwarded
@@ -81,7 +82,8 @@ func (s *ConfigurationState) addReport(want *v1beta1.ConfigurationStateStatus, s
 	}
 }
 
-// isStored reports whether a status needs no write. If the CRD has refused the fields of the report, their lack alone causes none.
+// isStored reports whether a status needs no write. If the CRD has refused the fields of the
+// report, their lack alone causes none.
 func (s *ConfigurationState) isStored(want, stored v1beta1.ConfigurationStateStatus) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -91,8 +93,8 @@ func (s *ConfigurationState) isStored(want, stored v1beta1.ConfigurationStateSta
 	return equality.Semantic.DeepEqual(want, stored)
 }
 
-// applyStatus writes the status. With an older CRD, it writes only what that CRD knows. Each write tries all fields first, because the CRD may have
-// been upgraded.
+// applyStatus writes the status. With an older CRD, it writes only what that CRD knows. Each write
+// tries all fields first, because the CRD may have been upgraded.
 func (s *ConfigurationState) applyStatus(ctx context.Context, want v1beta1.ConfigurationStateStatus) error {
 	stored, err := s.apply(ctx, "status", want)
 	if hasFields(want) && isUnknownField(err) {
@@ -123,7 +125,8 @@ func withoutFields(status v1beta1.ConfigurationStateStatus) v1beta1.Configuratio
 	return status
 }
 
-// isUnknownField recognizes the answer to a server-side apply with a field that the CRD lacks. It has no reason of its own.
+// isUnknownField recognizes the answer to a server-side apply with a field that the CRD lacks. It
+// has no reason of its own.
 func isUnknownField(err error) bool {
 	return err != nil && strings.Contains(err.Error(), "field not declared in schema")
 }

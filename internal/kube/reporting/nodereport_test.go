@@ -20,7 +20,8 @@ import (
 	"github.com/herald-lb/herald/internal/report"
 )
 
-// withOlderCRD makes the cluster refuse status.node and status.controller for as long as the result is true.
+// withOlderCRD makes the cluster refuse status.node and status.controller for as long as the result
+// is true.
 func withOlderCRD(c *statusCluster) *atomic.Bool {
 	older := &atomic.Bool{}
 	older.Store(true)

@@ -8,7 +8,8 @@ import (
 	"github.com/herald-lb/herald/internal/report"
 )
 
-// OnProbeRequest sets the function that gets each new request. Call it before Start. A request from before the start is out of date.
+// OnProbeRequest sets the function that gets each new request. Call it before Start. A request from
+// before the start is out of date.
 func (s *ConfigurationState) OnProbeRequest(handle func(lb.ProbeRequest)) {
 	var inbox report.Inbox
 	s.look = func(o client.Object) {

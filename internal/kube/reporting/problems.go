@@ -15,8 +15,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// ProblemReporter reports what is wrong with the configuration, or with the node of a speaker. It logs each new problem and records an event.
-// The ConfigurationState of this process shows the problem for as long as it lasts. The methods do not block, and may be called from any goroutine.
+// ProblemReporter reports what is wrong with the configuration, or with the node of a speaker. It
+// logs each new problem and records an event. The ConfigurationState of this process shows the
+// problem for as long as it lasts. The methods do not block, and may be called from any goroutine.
 type ProblemReporter struct {
 	logger log.Logger
 	events kube.Recorder
@@ -32,8 +33,9 @@ func NewProblemReporter(l log.Logger, events kube.Recorder, state *Configuration
 	return &ProblemReporter{logger: l, events: events, state: state, reported: map[lb.Reason]map[any]bool{}}
 }
 
-// Report takes the configuration objects and the full list of their current problems. Several processes see the same problem, so
-// recordsEvent() decides whether this process records the event on the object.
+// Report takes the configuration objects and the full list of their current problems. Several
+// processes see the same problem, so recordsEvent() decides whether this process records the event
+// on the object.
 func (r *ProblemReporter) Report(o config.Objects, problems []lb.Problem, recordsEvent func(lb.ObjectRef) bool) {
 	for _, p := range newProblems(r, lb.ConfigurationError, problems, func(p lb.Problem) any { return p }) {
 		level.Error(r.logger).Log("msg", "configuration problem", "object", p.Object, "field", p.Field, "error", p.Message)
@@ -50,11 +52,13 @@ func (r *ProblemReporter) Report(o config.Objects, problems []lb.Problem, record
 type NodeProblem struct {
 	// Message describes the problem and its remedy.
 	Message string
-	// ID stays the same when the message of a problem changes. If ID is empty, the message identifies the problem.
+	// ID stays the same when the message of a problem changes. If ID is empty, the message
+	// identifies the problem.
 	ID string
 	// Service is the Service that gets the event. If it is nil, the Node gets the event.
 	Service *corev1.ObjectReference
-	// Unforwarded is set if the problem is that the kernel does not forward the packets for this address. The reason is then NodeMisconfigured.
+	// Unforwarded is set if the problem is that the kernel does not forward the packets for this
+	// address. The reason is then NodeMisconfigured.
 	Unforwarded netip.Addr
 }
 
@@ -82,7 +86,8 @@ func (r *ProblemReporter) ReportNode(reason lb.Reason, problems []NodeProblem) {
 	r.state.SetNodeProblems(reason, problems)
 }
 
-// newProblems returns the problems that were not in the last report with this reason. It remembers all problems for the next call.
+// newProblems returns the problems that were not in the last report with this reason. It remembers
+// all problems for the next call.
 func newProblems[P any](r *ProblemReporter, reason lb.Reason, problems []P, id func(P) any) (added []P) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -23,29 +23,33 @@ import (
 const (
 	// replaceTime is how long another node may take between deleting an object and creating its own.
 	replaceTime = 200 * time.Millisecond
-	// An object is recent if it is younger than this. The node that created a recent object is probably alive, even if gossip does not know
-	// its speaker. In that case, this node waits for the same duration before it replaces the object.
+	// An object is recent if it is younger than this. The node that created a recent object is
+	// probably alive, even if gossip does not know its speaker. In that case, this node waits for
+	// the same duration before it replaces the object.
 	recent = 5 * time.Second
-	// rivalCheck is the pause between two checks of the objects that rivals hold. The pause grows by rivalCheckEach per object, because
-	// all nodes may have rivals at the same time.
+	// rivalCheck is the pause between two checks of the objects that rivals hold. The pause grows
+	// by rivalCheckEach per object, because all nodes may have rivals at the same time.
 	rivalCheck, rivalCheckEach = 2 * time.Second, 20 * time.Millisecond
-	// firstRivalCheck is the pause before the first check. A speaker that has stalled finds a rival that withdraws in a moment.
+	// firstRivalCheck is the pause before the first check. A speaker that has stalled finds a rival
+	// that withdraws in a moment.
 	firstRivalCheck = 500 * time.Millisecond
-	// contestedAfter is how long a rival must keep an object before the object counts as contested. Until then, the address may just be
-	// moving: while the speakers start, two of them may own a Service for some seconds.
+	// contestedAfter is how long a rival must keep an object before the object counts as contested.
+	// Until then, the address may just be moving: while the speakers start, two of them may own a
+	// Service for some seconds.
 	contestedAfter = 5 * time.Second
 )
 
-// rival is another node that reports the same Service as this node. Both believe that they own the Service, because their speakers do not see each
-// other. If both kept restoring the status object, they would overwrite each other forever, and the writes would multiply with nodes and Services.
+// rival is another node that reports the same Service as this node. Both believe that they own the
+// Service, because their speakers do not see each other. If both kept restoring the status object,
+// they would overwrite each other forever, and the writes would multiply with nodes and Services.
 // So this node leaves the object to the rival until the rival withdraws the Service or fails.
 type rival struct {
 	node  string // as in the label of the object; empty if there is no rival
 	since time.Time
 }
 
-// yield decides whether this node may create an object now. If not, it returns the pause before the next attempt. If this node has to replace an
-// existing object, it also returns that object.
+// yield decides whether this node may create an object now. If not, it returns the pause before the
+// next attempt. If this node has to replace an existing object, it also returns that object.
 func (s *statusObjects[S]) yield(ctx context.Context, name string, want desired[S]) (existing client.Object, pause time.Duration, err error) {
 	if !s.kind.shared {
 		return nil, 0, nil
@@ -86,7 +90,8 @@ func (s *statusObjects[S]) untilRestore(name string, want desired[S], pause time
 	return time.Until(want.restore)
 }
 
-// Rivals returns the sorted names of the nodes that have reported the same objects as this node for at least contestedAfter.
+// Rivals returns the sorted names of the nodes that have reported the same objects as this node for
+// at least contestedAfter.
 func (s *statusObjects[S]) Rivals() []string {
 	var nodes []string
 	for _, r := range s.rivals() {
@@ -97,8 +102,8 @@ func (s *statusObjects[S]) Rivals() []string {
 	return lb.SortedSet(nodes)
 }
 
-// Reunited records that this speaker has been out of touch with others. One of them may have replaced an object and deleted it again unseen,
-// so the next creation is no sign of another program.
+// Reunited records that this speaker has been out of touch with others. One of them may have
+// replaced an object and deleted it again unseen, so the next creation is no sign of another program.
 func (s *statusObjects[S]) Reunited() {
 	s.mu.Lock()
 	names := slices.Collect(maps.Keys(s.desired))
@@ -175,8 +180,8 @@ func (s *statusObjects[S]) checkRivals(ctx context.Context, rivals map[string]ri
 	return nil
 }
 
-// reportingNodes maps the name of each object of this kind to the node that wrote it. It leaves out nodes that are not Ready. It reads the
-// objects from the cache of the API server, not from etcd.
+// reportingNodes maps the name of each object of this kind to the node that wrote it. It leaves out
+// nodes that are not Ready. It reads the objects from the cache of the API server, not from etcd.
 func (s *statusObjects[S]) reportingNodes(ctx context.Context) (map[string]string, error) {
 	var nodes corev1.NodeList
 	if err := s.client.List(ctx, &nodes, client.UnsafeDisableDeepCopy); err != nil {

@@ -13,14 +13,16 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// ServiceL2Statuses writes a ServiceL2Status for each Service that this node announces over layer 2. The object's name depends only on
-// the Service, so that a new owner replaces the previous owner's object. If the two addresses of a Service have different owners,
-// there are two objects. A Service with several addresses of one family has an object for each address.
+// ServiceL2Statuses writes a ServiceL2Status for each Service that this node announces over
+// layer 2. The object's name depends only on the Service, so that a new owner replaces the previous
+// owner's object. If the two addresses of a Service have different owners, there are two objects. A
+// Service with several addresses of one family has an object for each address.
 type ServiceL2Statuses struct {
 	*statusObjects[v1beta1.ServiceL2StatusStatus]
 }
 
-// NewServiceL2Statuses returns the ServiceL2Statuses of one node. isMember reports whether the speaker of another node is in the ring.
+// NewServiceL2Statuses returns the ServiceL2Statuses of one node. isMember reports whether the
+// speaker of another node is in the ring.
 func NewServiceL2Statuses(l log.Logger, c cluster.Cluster, guard *status.Guard, namespace, pod string, node lb.NodeName, isMember func(lb.NodeName) bool) *ServiceL2Statuses {
 	return &ServiceL2Statuses{newStatusObjects(l, c, guard, namespace, pod, node, statusKind[v1beta1.ServiceL2StatusStatus]{
 		name:     "ServiceL2Status",
@@ -31,14 +33,16 @@ func NewServiceL2Statuses(l log.Logger, c cluster.Cluster, guard *status.Guard, 
 	})}
 }
 
-// Announced reports that this node announces the Service on the given links, or on all links if the list is empty. The argument "skipped" lists the
-// addresses that no node announces. Announced does not block.
+// Announced reports that this node announces the Service on the given links, or on all links if the
+// list is empty. The argument "skipped" lists the addresses that no node announces. Announced does
+// not block.
 func (s *ServiceL2Statuses) Announced(key lb.ServiceKey, links []string, skipped ...lb.SkippedAddress) {
 	s.set(kube.L2StatusName(key), serviceLabels(key), s.status(key, links, skipped))
 	s.delete(kube.SecondL2StatusName(key))
 }
 
-// AnnouncedSecond is like [ServiceL2Statuses.Announced], but for a node that announces only the second address of the Service.
+// AnnouncedSecond is like [ServiceL2Statuses.Announced], but for a node that announces only the
+// second address of the Service.
 func (s *ServiceL2Statuses) AnnouncedSecond(key lb.ServiceKey, links []string, skipped ...lb.SkippedAddress) {
 	s.set(kube.SecondL2StatusName(key), serviceLabels(key), s.status(key, links, skipped))
 	s.delete(kube.L2StatusName(key))
@@ -94,8 +98,8 @@ func NewServiceBGPStatuses(l log.Logger, c cluster.Cluster, guard *status.Guard,
 	})}
 }
 
-// Advertised reports that this node advertises all addresses of the Service, except the skipped ones, to the peers. The peers must be sorted.
-// Advertised does not block.
+// Advertised reports that this node advertises all addresses of the Service, except the skipped
+// ones, to the peers. The peers must be sorted. Advertised does not block.
 func (s *ServiceBGPStatuses) Advertised(key lb.ServiceKey, peers []lb.PeerName, skipped ...lb.SkippedAddress) {
 	want := v1beta1.ServiceBGPStatusStatus{
 		Node: string(s.node), ServiceName: key.Name, ServiceNamespace: key.Namespace, Unannounced: unannounced(skipped),

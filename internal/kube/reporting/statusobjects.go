@@ -39,11 +39,11 @@ type statusObjects[S any] struct {
 	completeOnce sync.Once
 
 	mu sync.Mutex
-	// desired holds the objects that should exist, by name. The name is computed from what the object describes, for example a Service, so that
-	// there are no duplicates.
+	// desired holds the objects that should exist, by name. The name is computed from what the
+	// object describes, for example a Service, so that there are no duplicates.
 	desired map[string]desired[S]
-	// writing is true once the workers take names from the queue. Until then, nothing is queued: while the CRD is missing, the
-	// queue would grow with each new Service.
+	// writing is true once the workers take names from the queue. Until then, nothing is queued:
+	// while the CRD is missing, the queue would grow with each new Service.
 	writing bool
 }
 
@@ -53,9 +53,11 @@ type desired[S any] struct {
 	status S
 	// created is true once this node has created the object.
 	created bool
-	// restore is the earliest time to recreate a deleted object, or to replace an object that an unseen node has written (see the next field).
+	// restore is the earliest time to recreate a deleted object, or to replace an object that an
+	// unseen node has written (see the next field).
 	restore time.Time
-	// unseen names a node that has just written the object, although gossip does not know that node's speaker. The name comes from the object's label.
+	// unseen names a node that has just written the object, although gossip does not know that
+	// node's speaker. The name comes from the object's label.
 	unseen string
 	rival  rival
 }
@@ -103,7 +105,8 @@ func (s *statusObjects[S]) update(name string, change func(*desired[S])) {
 	}
 }
 
-// delete deletes a desired object in the background. It ignores other names: the informer queues the leftovers of an earlier process.
+// delete deletes a desired object in the background. It ignores other names: the informer queues
+// the leftovers of an earlier process.
 func (s *statusObjects[S]) delete(name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -114,11 +117,13 @@ func (s *statusObjects[S]) delete(name string) {
 	}
 }
 
-// Decided records that the node has finished its first full report of what should exist. The node's other objects are then deleted.
+// Decided records that the node has finished its first full report of what should exist. The node's
+// other objects are then deleted.
 func (s *statusObjects[S]) Decided() { s.completeOnce.Do(func() { close(s.complete) }) }
 
-// Start writes objects until ctx ends. It begins when the CRD exists and the method Decided has been called. It restores objects that others
-// change, and deletes the leftovers of an earlier process.
+// Start writes objects until ctx ends. It begins when the CRD exists and the method Decided has
+// been called. It restores objects that others change, and deletes the leftovers of an earlier
+// process.
 func (s *statusObjects[S]) Start(ctx context.Context) error {
 	defer s.queue.ShutDown()
 	return s.watch.run(ctx, func(o client.Object) { s.queue.Add(o.GetName()) }, func() { s.keepWritten(ctx) })
@@ -140,7 +145,8 @@ func (s *statusObjects[S]) keepWritten(ctx context.Context) {
 		defer following.Wait()
 		following.Go(func() { s.followRivals(ctx) })
 	}
-	// While an address moves between two nodes, both may write the object for a moment. This is not an error.
+	// While an address moves between two nodes, both may write the object for a moment. This is not
+	// an error.
 	s.queue.Run(ctx, statusWriters, s.write, log.With(s.logger, "kind", s.kind.name))
 }
 
@@ -200,7 +206,8 @@ func (s *statusObjects[S]) writeExisting(ctx context.Context, stored client.Obje
 	return s.writeStatus(ctx, adopted, want.status)
 }
 
-// writeMissing writes an object that the cache does not have. It also returns the time after which to check the object again.
+// writeMissing writes an object that the cache does not have. It also returns the time after which
+// to check the object again.
 func (s *statusObjects[S]) writeMissing(ctx context.Context, name string, want desired[S], owner []metav1.OwnerReference) (status.Outcome, time.Duration, error) {
 	existing, pause, err := s.yield(ctx, name, want)
 	if err != nil || pause > 0 {

@@ -119,7 +119,8 @@ func (c *statusCluster) newGuard(node string) *status.Guard {
 	return c.guards[node]
 }
 
-// running calls f in a synctest bubble. f can call start() to run a component in the background until f returns.
+// running calls f in a synctest bubble. f can call start() to run a component in the background
+// until f returns.
 func running(t *testing.T, f func(t *testing.T, c *statusCluster, start func(func(context.Context) error))) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
@@ -338,8 +339,9 @@ func TestAServiceL2StatusIsCreatedAgainWhenTheOtherNodeWithdraws(t *testing.T) {
 	})
 }
 
-// A speaker that has stalled finds the object of the node that stood in for it, which withdraws in a moment. If no node reports the Service for
-// two seconds, the controller warns that it is not announced.
+// A speaker that has stalled finds the object of the node that stood in for it, which withdraws in
+// a moment. If no node reports the Service for two seconds, the controller warns that it is not
+// announced.
 func TestASpeakerRestoresItsStatusSoonAfterAStall(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		a, b := c.decided(start, "node-a"), c.decided(start, "node-b")
@@ -509,7 +511,8 @@ func TestAWithdrawnServiceL2StatusIsNotContested(t *testing.T) {
 	})
 }
 
-// The new owner cannot wait until the other Node is NotReady. That takes 40 s if the node fails, and never happens if only the speaker crashes.
+// The new owner cannot wait until the other Node is NotReady. That takes 40 s if the node fails,
+// and never happens if only the speaker crashes.
 func TestARecentServiceL2StatusOfACrashedSpeakerIsReplaced(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		web := lb.ServiceKey{Namespace: "shop", Name: "web"}
@@ -573,7 +576,8 @@ func TestAProgramThatKeepsChangingAServiceL2StatusCausesFewWrites(t *testing.T) 
 	})
 }
 
-// A speaker that is cut off does not see the object of the node that stands in for it. It only finds its own object deleted.
+// A speaker that is cut off does not see the object of the node that stands in for it. It only
+// finds its own object deleted.
 func TestOnlyUnexplainedDeletionsMakeAServiceL2StatusContested(t *testing.T) {
 	for _, wasCutOff := range []bool{true, false} {
 		running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {

@@ -41,7 +41,8 @@ type statusKind[S any] struct {
 	status func(client.Object) *S
 	// pruned, if set, returns what an older CRD keeps of a status.
 	pruned func(S) S
-	// shared means that an object has the same name on all nodes: a new owner replaces the previous owner's object.
+	// shared means that an object has the same name on all nodes: a new owner replaces the previous
+	// owner's object.
 	shared bool
 	// isMember reports whether the speaker of a node is in the ring. Only a shared kind needs it.
 	isMember func(lb.NodeName) bool
@@ -61,8 +62,9 @@ func (s *statusStore[S]) read(ctx context.Context, name string) (client.Object, 
 	return stored, s.reader.Get(ctx, types.NamespacedName{Namespace: s.namespace, Name: name}, stored)
 }
 
-// create creates an object, and replaces another node's object of the same name. Another node may replace the new object
-// before the cache shows it. The informer then reports nothing, so the caller checks the object again after the delay createRecheck.
+// create creates an object, and replaces another node's object of the same name. Another node may
+// replace the new object before the cache shows it. The informer then reports nothing, so the
+// caller checks the object again after the delay createRecheck.
 func (s *statusStore[S]) create(ctx context.Context, name string, labels map[string]string, owner []metav1.OwnerReference, existing client.Object) (client.Object, error) {
 	obj := s.named(name)
 	labels[kube.LabelNode] = kube.NodeLabel(s.node)
@@ -89,8 +91,8 @@ func (s *statusStore[S]) create(ctx context.Context, name string, labels map[str
 	return obj, s.client.Create(ctx, obj)
 }
 
-// adopt makes this pod the owner of an object that an earlier pod created. Otherwise Kubernetes would delete the object with
-// the earlier pod, and this pod would have to create the object again.
+// adopt makes this pod the owner of an object that an earlier pod created. Otherwise Kubernetes
+// would delete the object with the earlier pod, and this pod would have to create the object again.
 func (s *statusStore[S]) adopt(ctx context.Context, stored client.Object, owner []metav1.OwnerReference) (client.Object, error) {
 	if equality.Semantic.DeepEqual(owner, stored.GetOwnerReferences()) {
 		return stored, nil
@@ -104,8 +106,8 @@ func (s *statusStore[S]) adopt(ctx context.Context, stored client.Object, owner 
 	return adopted, nil
 }
 
-// writeStatus updates the status. The CRD does not allow status.node to change. If the API server rejects the status as invalid, writeStatus
-// deletes the object, and the retry creates a new one.
+// writeStatus updates the status. The CRD does not allow status.node to change. If the API server
+// rejects the status as invalid, writeStatus deletes the object, and the retry creates a new one.
 func (s *statusStore[S]) writeStatus(ctx context.Context, stored client.Object, status S) error {
 	changed := stored.DeepCopyObject().(client.Object)
 	*s.kind.status(changed) = status

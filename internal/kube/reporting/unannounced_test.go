@@ -17,7 +17,8 @@ import (
 	"github.com/herald-lb/herald/internal/outlook"
 )
 
-// If one of the two addresses of a dual-stack Service is not announced by any node, the controller learns this from the statuses.
+// If one of the two addresses of a dual-stack Service is not announced by any node, the controller
+// learns this from the statuses.
 func TestAnnouncersReportUnannouncedAddresses(t *testing.T) {
 	web := lb.ServiceKey{Namespace: "shop", Name: "web"}
 	skipped := lb.SkippedAddress{Address: netip.MustParseAddr("2001:db8::1"), Reason: lb.NoMatchingPeer, Message: "no peer carries IPv6"}
@@ -65,7 +66,8 @@ func TestAnnouncersReportUnannouncedAddresses(t *testing.T) {
 	}
 }
 
-// withoutWatchList forces an informer to use a List request, because the fake client cannot send the initial objects as watch events.
+// withoutWatchList forces an informer to use a List request, because the fake client cannot send
+// the initial objects as watch events.
 type withoutWatchList struct{ client.WithWatch }
 
 func (withoutWatchList) IsWatchListSemanticsUnSupported() bool { return true }

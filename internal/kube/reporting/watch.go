@@ -14,8 +14,9 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 )
 
-// statusWatch watches one kind of status objects. The CRD and the permission to read the objects may be missing when the process starts:
-// older manifests lack both, and an API server that has just started does not list its CRDs yet.
+// statusWatch watches one kind of status objects. The CRD and the permission to read the objects
+// may be missing when the process starts: older manifests lack both, and an API server that has
+// just started does not list its CRDs yet.
 type statusWatch struct {
 	logger    log.Logger
 	cluster   cluster.Cluster
@@ -24,7 +25,8 @@ type statusWatch struct {
 	started   bool
 }
 
-// run waits until the cache has the objects, and then calls write(). The cache calls look() for each change of an object.
+// run waits until the cache has the objects, and then calls write(). The cache calls look() for
+// each change of an object.
 func (w *statusWatch) run(ctx context.Context, look func(client.Object), write func()) error {
 	err := w.await(ctx, look)
 	if ctx.Err() != nil {

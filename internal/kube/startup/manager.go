@@ -36,9 +36,10 @@ type Options struct {
 	Detour *transport.Detour
 }
 
-// Manager returns a manager with the endpoints that the flags enable. The health endpoints listen on healthHost, or on all addresses if
-// healthHost is empty. The function "set" may change the manager's options. Manager also redirects the logs of libraries to l. It waits
-// until the API server answers, and returns the error of ctx if that ends first.
+// Manager returns a manager with the endpoints that the flags enable. The health endpoints listen
+// on healthHost, or on all addresses if healthHost is empty. The function "set" may change the
+// manager's options. Manager also redirects the logs of libraries to l. It waits until the API
+// server answers, and returns the error of ctx if that ends first.
 func (o Options) Manager(ctx context.Context, l log.Logger, scheme *runtime.Scheme, objects cache.Options, healthHost string, set func(*ctrl.Options)) (ctrl.Manager, error) {
 	logr := logging.Logr(l, o.LogLevel)
 	ctrl.SetLogger(logr)
@@ -76,7 +77,8 @@ func (o Options) Manager(ctx context.Context, l log.Logger, scheme *runtime.Sche
 	return mgr, mgr.AddHealthzCheck("ping", healthz.Ping)
 }
 
-// metrics returns the options of the HTTPS metrics endpoint. A client needs the RBAC permission "get" for the path that it requests.
+// metrics returns the options of the HTTPS metrics endpoint. A client needs the RBAC permission
+// "get" for the path that it requests.
 func (o Options) metrics() metricsserver.Options {
 	if o.MetricsPort == 0 {
 		return metricsserver.Options{BindAddress: "0"}

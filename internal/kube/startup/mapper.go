@@ -10,8 +10,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/apiutil"
 )
 
-// cachingMapper remembers the resource of each kind. controller-runtime looks up the kind for each read of a cached object in Herald's namespace. With
-// 10,000 status objects, these lookups took 9 % of a speaker's CPU time. Errors are not remembered, because a missing CRD may be installed later.
+// cachingMapper remembers the resource of each kind. controller-runtime looks up the kind for each
+// read of a cached object in Herald's namespace. With 10,000 status objects, these lookups took 9 %
+// of a speaker's CPU time. Errors are not remembered, because a missing CRD may be installed later.
 type cachingMapper struct {
 	meta.RESTMapper
 	known sync.Map // from schema.GroupVersionKind to *meta.RESTMapping

@@ -23,23 +23,27 @@ import (
 )
 
 const (
-	// cachedTokens limits the number of cached answers, so that many different tokens cannot fill the memory.
+	// cachedTokens limits the number of cached answers, so that many different tokens cannot fill
+	// the memory.
 	cachedTokens = 1000
 	// grantedTTL and deniedTTL are how long an answer is cached.
 	grantedTTL = time.Minute
 	deniedTTL  = 10 * time.Second
-	// After the API server has permitted a request, its token is trusted for that path: reviewsPerSecond does not limit its TokenReviews.
-	// trustedTTL is how long the token stays trusted.
+	// After the API server has permitted a request, its token is trusted for that path:
+	// reviewsPerSecond does not limit its TokenReviews. trustedTTL is how long the token stays
+	// trusted.
 	trustedTTL = time.Hour
-	// reviewsPerSecond limits the TokenReviews for untrusted tokens, so that nobody can flood the API server with invented tokens.
-	// reviewBurst is the burst size of this limit.
+	// reviewsPerSecond limits the TokenReviews for untrusted tokens, so that nobody can flood the
+	// API server with invented tokens. reviewBurst is the burst size of this limit.
 	reviewsPerSecond = 5
 	reviewBurst      = 50
 )
 
-// metricsAuth protects the metrics port. It permits a request if the API server authenticates the bearer token, and the token's user has the RBAC
-// permission "get" for the path. controller-runtime's filters.WithAuthenticationAndAuthorization does the same, but imports a large part of
-// the API server's code. That code would make the controller and the speaker 20 MB larger.
+// metricsAuth protects the metrics port. It permits a request if the API server authenticates the
+// bearer token, and the token's user has the RBAC permission "get" for the path.
+// controller-runtime's filters.WithAuthenticationAndAuthorization does the same, but imports a
+// large part of the API server's code. That code would make the controller and the speaker 20 MB
+// larger.
 type metricsAuth struct {
 	tokens  authentication.TokenReviewInterface
 	access  authorization.SubjectAccessReviewInterface
@@ -113,7 +117,8 @@ func (a metricsAuth) authorize(r *http.Request) (answer, error) {
 	return current, nil
 }
 
-// review asks the API server which user the token belongs to, and whether this user has the permission "get" for the path
+// review asks the API server which user the token belongs to, and whether this user has the
+// permission "get" for the path
 // (https://kubernetes.io/docs/reference/access-authn-authz/authorization/#determine-the-request-verb).
 func (a metricsAuth) review(ctx context.Context, token, path string) (answer, error) {
 	tokenReview, err := a.tokens.Create(ctx, &authenticationv1.TokenReview{Spec: authenticationv1.TokenReviewSpec{Token: token}}, metav1.CreateOptions{})

@@ -20,8 +20,9 @@ import (
 	k8stesting "k8s.io/client-go/testing"
 )
 
-// apiServer is a fake that accepts all tokens except "unknown", and fails for the token "unlucky". The token is also the name of its user.
-// Only the user "prometheus" may read /metrics, and only the user "viewer" may read /herald/.
+// apiServer is a fake that accepts all tokens except "unknown", and fails for the token "unlucky".
+// The token is also the name of its user. Only the user "prometheus" may read /metrics, and only
+// the user "viewer" may read /herald/.
 type apiServer struct {
 	requests int
 	permit   string // another user with permission to read metrics
@@ -96,7 +97,8 @@ func TestAccessToMetrics(t *testing.T) {
 	}
 }
 
-// The status page shows the names of all Services, so the permission to scrape metrics must not give access to the page.
+// The status page shows the names of all Services, so the permission to scrape metrics must not
+// give access to the page.
 func TestEachPathNeedsItsOwnPermission(t *testing.T) {
 	auth := new(apiServer).auth()
 	for range 2 { // the second time, the answers are cached

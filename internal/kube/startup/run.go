@@ -7,8 +7,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 )
 
-// Run runs the manager until ctx ends. controller-runtime's manager never returns if ctx ends before the caches are filled, for example while
-// the API server is down. In that case, Run returns after a timeout.
+// Run runs the manager until ctx ends. controller-runtime's manager never returns if ctx ends
+// before the caches are filled, for example while the API server is down. In that case, Run returns
+// after a timeout.
 func Run(ctx context.Context, m manager.Runnable) error {
 	ended := make(chan error, 1)
 	go func() { ended <- m.Start(ctx) }()

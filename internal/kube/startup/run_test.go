@@ -15,8 +15,9 @@ import (
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 )
 
-// A manager that is stopped before its caches are filled never returns, and keeps a core busy. If Run waited for the manager, the
-// process would run until the kubelet kills it at the end of the grace period.
+// A manager that is stopped before its caches are filled never returns, and keeps a core busy. If
+// Run waited for the manager, the process would run until the kubelet kills it at the end of the
+// grace period.
 func TestRunEndsWithoutAnAPIServer(t *testing.T) {
 	t.Parallel()
 	mgr, err := ctrl.NewManager(&rest.Config{Host: "http://127.0.0.1:1"}, ctrl.Options{

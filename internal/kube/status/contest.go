@@ -6,7 +6,8 @@ import (
 )
 
 const (
-	// freeRewrites is how many times Herald restores an object without a pause, in case somebody deleted or edited the object by mistake.
+	// freeRewrites is how many times Herald restores an object without a pause, in case somebody
+	// deleted or edited the object by mistake.
 	freeRewrites = 3
 	// firstPause is the first pause after the free rewrites. It doubles with each rewrite.
 	firstPause = 10 * time.Second
@@ -14,11 +15,13 @@ const (
 	longestPause = 30 * time.Second
 	// contestEnd is how long an object still counts as contested after its last rewrite.
 	contestEnd = 5 * time.Minute
-	// eventTime is how often Herald repeats the event that names the rival. API servers delete events after an hour.
+	// eventTime is how often Herald repeats the event that names the rival. API servers delete
+	// events after an hour.
 	eventTime = 30 * time.Minute
 )
 
-// contest is the history of one part of an object. The zero value means that Herald has not written the part.
+// contest is the history of one part of an object. The zero value means that Herald has not written
+// the part.
 type contest struct {
 	// content is the hash of the last write, and written is its time.
 	content uint64
@@ -39,7 +42,8 @@ type contest struct {
 	named time.Time
 }
 
-// afterWrite returns the history after a write. A repeated content counts as a rewrite, unless it is the first status of a new object.
+// afterWrite returns the history after a write. A repeated content counts as a rewrite, unless it
+// is the first status of a new object.
 func (c contest) afterWrite(content uint64) contest {
 	next := c.continued(content)
 	isRepeated := content == c.content && !c.unfinished
@@ -49,7 +53,8 @@ func (c contest) afterWrite(content uint64) contest {
 	return next
 }
 
-// afterCreation returns the history after the object was created. Creating it again counts as a rewrite, even if the content is new.
+// afterCreation returns the history after the object was created. Creating it again counts as a
+// rewrite, even if the content is new.
 func (c contest) afterCreation(content uint64) contest {
 	next := c.continued(content)
 	next.unfinished = true
@@ -83,7 +88,8 @@ func (c contest) continued(content uint64) contest {
 		next.rival = c.rival
 		next.named = c.named
 	}
-	// New content resets the rewrite count only while there is no sign of a rival. Otherwise, each change would allow more free rewrites.
+	// New content resets the rewrite count only while there is no sign of a rival. Otherwise, each
+	// change would allow more free rewrites.
 	if isContested || time.Since(c.recreated) < contestEnd {
 		next.rewrites = c.rewrites
 		next.pause = c.pause

@@ -1,10 +1,11 @@
 // Package status keeps Herald from fighting with another program over an object.
 //
-// Herald restores what others change or delete: statuses, its own reports, Secrets, a Role and caBundles. If the other program, the rival,
-// does the same, both would write without end. So each process has one [Guard], and these writes pass [Guard.Write]. The Guard takes a repeated
-// content as the sign of a rival. After a few repetitions the object is contested: the Guard delays further repetitions, names the rival
-// in an event, and counts the object for the metric. New content for an existing object is never delayed, so changes by users take effect
-// immediately.
+// Herald restores what others change or delete: statuses, its own reports, Secrets, a Role and
+// caBundles. If the other program, the rival, does the same, both would write without end. So each
+// process has one [Guard], and these writes pass [Guard.Write]. The Guard takes a repeated content
+// as the sign of a rival. After a few repetitions the object is contested: the Guard delays further
+// repetitions, names the rival in an event, and counts the object for the metric. New content for
+// an existing object is never delayed, so changes by users take effect immediately.
 //
 //   - What does a caller do? guard.go
 //   - When is an object contested, and how long is the pause? contest.go
@@ -28,18 +29,21 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Part is the part of an object that a write changes. The Guard compares a write with the last write of the same part.
+// Part is the part of an object that a write changes. The Guard compares a write with the last
+// write of the same part.
 type Part int
 
 const (
 	// Report is the whole of an object that only Herald creates, such as a ServiceL2Status.
 	Report Part = iota
-	// Addresses are the addresses in the status of a Service. The controller alternates between writing addresses and conditions. If both were
-	// one part, no content would ever come twice in a row.
+	// Addresses are the addresses in the status of a Service. The controller alternates between
+	// writing addresses and conditions. If both were one part, no content would ever come twice in
+	// a row.
 	Addresses
 	// Status is the status of a user's object, apart from Addresses.
 	Status
-	// Settings are fields that an installer may manage too: the data of a Secret, the rules of a Role, a caBundle.
+	// Settings are fields that an installer may manage too: the data of a Secret, the rules of a
+	// Role, a caBundle.
 	Settings
 
 	numberOfParts
@@ -58,7 +62,8 @@ type Change struct {
 	// Object gives the kind, the namespace and the name. It gets the event.
 	Object client.Object
 	Part   Part
-	// Content is a text that differs whenever Herald wants something else in the part. The Guard keeps only a hash of it.
+	// Content is a text that differs whenever Herald wants something else in the part. The Guard
+	// keeps only a hash of it.
 	Content string
 	// Missing means that the object has to be created. A pause then applies to new content too.
 	Missing bool
@@ -70,8 +75,9 @@ type Outcome int
 const (
 	// Written means that the object has the content now, unless the write returns an error.
 	Written Outcome = iota
-	// Created is like Written, for an object that was created first, and got its status in a second request. The creation counts even if
-	// the write returns an error: a rival may delete the object between the two requests.
+	// Created is like Written, for an object that was created first, and got its status in a second
+	// request. The creation counts even if the write returns an error: a rival may delete the
+	// object between the two requests.
 	Created
 	// Unchanged means that there was nothing to write after all.
 	Unchanged
@@ -82,8 +88,9 @@ type Recorder interface {
 	Warning(obj runtime.Object, reason lb.Reason, message string)
 }
 
-// Guard limits how often a process restores objects that another program keeps changing or deleting. Any goroutine may call its methods, but
-// only one at a time may write the same part of an object.
+// Guard limits how often a process restores objects that another program keeps changing or
+// deleting. Any goroutine may call its methods, but only one at a time may write the same part of
+// an object.
 type Guard struct {
 	api    client.Reader
 	events Recorder
@@ -99,14 +106,15 @@ type key struct {
 	part   Part
 }
 
-// NewGuard returns the Guard of a process. The reader must read from the API server, because caches drop the managed fields. A speaker
-// passes nil for the events: it reports [Guard.Rivals] on its Node.
+// NewGuard returns the Guard of a process. The reader must read from the API server, because caches
+// drop the managed fields. A speaker passes nil for the events: it reports [Guard.Rivals] on its Node.
 func NewGuard(api client.Reader, events Recorder) *Guard {
 	return &Guard{api: api, events: events, seed: maphash.MakeSeed(), contests: map[key]contest{}}
 }
 
-// Write calls write(), and returns its error. If the change has to wait, Write returns the remaining pause instead; the caller tries again
-// after that time. Call Write only if the stored object differs from the content, because each repetition counts as the sign of a rival.
+// Write calls write(), and returns its error. If the change has to wait, Write returns the
+// remaining pause instead; the caller tries again after that time. Call Write only if the stored
+// object differs from the content, because each repetition counts as the sign of a rival.
 func (g *Guard) Write(ctx context.Context, c Change, write func() (Outcome, error)) (wait time.Duration, err error) {
 	wait = g.wait(c)
 	if wait > 0 {
@@ -121,21 +129,23 @@ func (g *Guard) Write(ctx context.Context, c Change, write func() (Outcome, erro
 		return 0, err
 	}
 	g.update(c, contest.afterWrite)
-	// A GitOps tool reverts settings every few minutes. That is too seldom to make a write wait, but its user needs the event.
+	// A GitOps tool reverts settings every few minutes. That is too seldom to make a write wait,
+	// but its user needs the event.
 	if c.Part == Settings {
 		g.reportRival(ctx, c)
 	}
 	return 0, nil
 }
 
-// WaitsForKnownRival reports whether Write would delay the change because of a rival that has a name already. The caller can then spare
-// the requests that prepare a write.
+// WaitsForKnownRival reports whether Write would delay the change because of a rival that has a
+// name already. The caller can then spare the requests that prepare a write.
 func (g *Guard) WaitsForKnownRival(c Change) bool {
 	rival, _ := g.Rival(c.Object)
 	return rival != "" && g.wait(c) > 0
 }
 
-// Yield records that the caller leaves a [Report] to a rival, and does not restore it for now. The object counts as contested.
+// Yield records that the caller leaves a [Report] to a rival, and does not restore it for now. The
+// object counts as contested.
 func (g *Guard) Yield(o client.Object, rival string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -153,7 +163,8 @@ func (g *Guard) Forget(o client.Object) {
 	}
 }
 
-// Forgive drops the rewrites of a [Report] that is not contested yet, because they have another explanation.
+// Forgive drops the rewrites of a [Report] that is not contested yet, because they have another
+// explanation.
 func (g *Guard) Forgive(o client.Object) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -163,8 +174,9 @@ func (g *Guard) Forgive(o client.Object) {
 	}
 }
 
-// Rival returns the program that keeps changing an object, and for how long the object still counts as contested. It returns "" and 0 if
-// the object is not contested, or if the program is not known yet.
+// Rival returns the program that keeps changing an object, and for how long the object still counts
+// as contested. It returns "" and 0 if the object is not contested, or if the program is not known
+// yet.
 func (g *Guard) Rival(o client.Object) (name string, remaining time.Duration) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -177,7 +189,8 @@ func (g *Guard) Rival(o client.Object) (name string, remaining time.Duration) {
 	return "", 0
 }
 
-// Rivals returns the sorted names of the programs that keep changing objects, by the kind of the objects.
+// Rivals returns the sorted names of the programs that keep changing objects, by the kind of the
+// objects.
 func (g *Guard) Rivals() map[string][]string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -236,7 +249,8 @@ func (g *Guard) forgetOldWrites() {
 	maps.DeleteFunc(g.contests, func(_ key, c contest) bool { return time.Since(c.written) >= contestEnd })
 }
 
-// reportRival finds out who keeps changing a contested object and records an event, unless that was done recently.
+// reportRival finds out who keeps changing a contested object and records an event, unless that was
+// done recently.
 func (g *Guard) reportRival(ctx context.Context, c Change) {
 	if !g.isReportDue(c.key()) {
 		return

@@ -15,10 +15,12 @@ import (
 
 // The field managers under which the API server records Herald's writes.
 const (
-	// ControllerManager and SpeakerManager write ConfigurationStates by server-side apply. MetalLB uses the same names.
+	// ControllerManager and SpeakerManager write ConfigurationStates by server-side apply. MetalLB
+	// uses the same names.
 	ControllerManager = "poolReconciler"
 	SpeakerManager    = "configReconciler"
-	// Manager is the name that the API server derives from the User-Agent. Writes of the webhook's certificates use a longer name with this prefix.
+	// Manager is the name that the API server derives from the User-Agent. Writes of the webhook's
+	// certificates use a longer name with this prefix.
 	Manager = "herald"
 )
 
@@ -33,8 +35,9 @@ func findRival(ctx context.Context, api client.Reader, o client.Object) string {
 	return "another program"
 }
 
-// lastManager returns the field manager that last changed an object, or "". It ignores Herald's own changes, and changes older than
-// contestEnd. A program that only removes fields does not appear in the managed fields.
+// lastManager returns the field manager that last changed an object, or "". It ignores Herald's own
+// changes, and changes older than contestEnd. A program that only removes fields does not appear in
+// the managed fields.
 func lastManager(fields []metav1.ManagedFieldsEntry) string {
 	others := slices.DeleteFunc(slices.Clone(fields), func(e metav1.ManagedFieldsEntry) bool {
 		return isOwn(e.Manager) || e.Time == nil || time.Since(e.Time.Time) > contestEnd

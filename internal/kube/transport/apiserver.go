@@ -16,14 +16,16 @@ import (
 )
 
 const (
-	// answerTimeout limits one attempt of AwaitAPIServer. Without kube-proxy's rule, the packets go to the default gateway, which may drop them.
+	// answerTimeout limits one attempt of AwaitAPIServer. Without kube-proxy's rule, the packets go
+	// to the default gateway, which may drop them.
 	answerTimeout = 5 * time.Second
 	// reminderInterval is the time between two log messages while the API server does not answer.
 	reminderInterval = 30 * time.Second
 )
 
-// AwaitAPIServer returns when the API server answers. A pod reaches it through the Service "kubernetes", so after a reboot it has to wait for
-// kube-proxy. If the program exited instead, the kubelet would start it again only after a backoff of up to 5 minutes.
+// AwaitAPIServer returns when the API server answers. A pod reaches it through the Service
+// "kubernetes", so after a reboot it has to wait for kube-proxy. If the program exited instead, the
+// kubelet would start it again only after a backoff of up to 5 minutes.
 func AwaitAPIServer(ctx context.Context, l log.Logger, cfg *rest.Config) error {
 	api, err := discovery.NewDiscoveryClientForConfig(cfg)
 	if err != nil {
@@ -46,8 +48,8 @@ func AwaitAPIServer(ctx context.Context, l log.Logger, cfg *rest.Config) error {
 	}
 }
 
-// mayAnswerLater reports whether an error means that the API server is unreachable, overloaded or still starting. A refusal is an answer: the
-// next request reports it.
+// mayAnswerLater reports whether an error means that the API server is unreachable, overloaded or
+// still starting. A refusal is an answer: the next request reports it.
 func mayAnswerLater(err error) bool {
 	var answer apierrors.APIStatus
 	if errors.As(err, &answer) {

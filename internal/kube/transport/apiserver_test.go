@@ -16,7 +16,8 @@ import (
 	"k8s.io/client-go/rest"
 )
 
-// startingServer refuses connections for a minute, is unavailable for another, and then answers with the given status.
+// startingServer refuses connections for a minute, is unavailable for another, and then answers
+// with the given status.
 type startingServer struct {
 	began  time.Time
 	status int

@@ -11,8 +11,9 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// Config returns a copy of cfg whose clients repeat marked requests, and leave a dead API server soon. It also disables the client's rate limit,
-// because the API server has its own limit. The signal "left" may be nil; it is notified when a client has left a silent API server.
+// Config returns a copy of cfg whose clients repeat marked requests, and leave a dead API server
+// soon. It also disables the client's rate limit, because the API server has its own limit. The
+// signal "left" may be nil; it is notified when a client has left a silent API server.
 func Config(cfg *rest.Config, l log.Logger, left wake.Signal, detour *Detour) *rest.Config {
 	cfg = rest.CopyConfig(cfg)
 	cfg.QPS = -1

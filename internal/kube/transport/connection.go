@@ -13,14 +13,18 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// A connection is left before the silenceLimit if its data have no acknowledgment, while a new connection succeeds. The kernel of a busy API server
-// still acknowledges, and a node that is cut off gets no new connection. If only packets were lost, the open requests fail, and the watches resume.
+// A connection is left before the silenceLimit if its data have no acknowledgment, while a new
+// connection succeeds. The kernel of a busy API server still acknowledges, and a node that is cut
+// off gets no new connection. If only packets were lost, the open requests fail, and the watches
+// resume.
 const (
-	// patience outlasts one lost packet, which TCP repeats after 200 ms. urgentPatience outlasts only a delayed acknowledgment.
+	// patience outlasts one lost packet, which TCP repeats after 200 ms. urgentPatience outlasts
+	// only a delayed acknowledgment.
 	patience       = 400 * time.Millisecond
 	urgentPatience = 100 * time.Millisecond
-	// youth is the age before which a connection is not left early. It limits how often a network that loses packets causes a change.
-	// And if a watch ends within a second, client-go lists all objects again.
+	// youth is the age before which a connection is not left early. It limits how often a network
+	// that loses packets causes a change. And if a watch ends within a second, client-go lists all
+	// objects again.
 	youth = 3 * time.Second
 )
 
@@ -28,7 +32,8 @@ const (
 type connector struct {
 	logger log.Logger
 	dial   dialFunc
-	// silence tells for how long the other end has acknowledged nothing. It returns 0 if no data wait for that.
+	// silence tells for how long the other end has acknowledged nothing. It returns 0 if no data
+	// wait for that.
 	silence func(net.Conn) time.Duration
 	// hurried reports whether the urgentPatience applies.
 	hurried func() bool
@@ -99,7 +104,8 @@ func (w *watchedConn) forget() {
 	w.timer.Stop()
 }
 
-// isSilent reports whether the other end has acknowledged nothing since the write. If it has, and later data wait, the time begins again.
+// isSilent reports whether the other end has acknowledged nothing since the write. If it has, and
+// later data wait, the time begins again.
 func (w *watchedConn) isSilent() bool {
 	const kernelTick = 10 * time.Millisecond
 	w.mu.Lock()

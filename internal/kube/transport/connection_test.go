@@ -29,7 +29,8 @@ func (c *quietConn) Close() error {
 func TestWhenAConnectionIsLeft(t *testing.T) {
 	const never, forever = -1, time.Hour
 	for name, tc := range map[string]struct {
-		// acknowledged is how long the other end needs for that, and "dial" how long a new connection does.
+		// acknowledged is how long the other end needs for that, and "dial" how long a new
+		// connection does.
 		acknowledged, dial time.Duration
 		urgent             bool
 		young              bool

@@ -8,9 +8,10 @@ import (
 	"sync/atomic"
 )
 
-// Detour connects to the API servers' own addresses when their usual address fails. A pod uses a cluster IP, which needs a default route and the
-// rules of kube-proxy. kube-proxy needs neither. So only the failure of both ways says something about its connection.
-// TLS still checks the usual name. The zero value knows no address.
+// Detour connects to the API servers' own addresses when their usual address fails. A pod uses a
+// cluster IP, which needs a default route and the rules of kube-proxy. kube-proxy needs neither. So
+// only the failure of both ways says something about its connection. TLS still checks the usual
+// name. The zero value knows no address.
 type Detour struct {
 	servers atomic.Pointer[func() []netip.AddrPort]
 }
@@ -18,7 +19,8 @@ type Detour struct {
 // Use sets the function that returns the addresses of the API servers.
 func (d *Detour) Use(servers func() []netip.AddrPort) { d.servers.Store(&servers) }
 
-// around returns a function that tries the API servers in random order after "dial" has failed. If all fail, it returns the first error.
+// around returns a function that tries the API servers in random order after "dial" has failed. If
+// all fail, it returns the first error.
 func (d *Detour) around(dial dialFunc) dialFunc {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, usualErr := dial(ctx, network, address)

@@ -10,12 +10,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// An API server that has lost power closes no connection, and client-go would go on waiting for it for 45 s. It also stays an endpoint of the
-// Service "kubernetes" for a while, so a new connection can lead to it again.
+// An API server that has lost power closes no connection, and client-go would go on waiting for it
+// for 45 s. It also stays an endpoint of the Service "kubernetes" for a while, so a new connection
+// can lead to it again.
 const (
-	// silenceLimit is how long the kernel of the API server may leave data or keepalive probes unanswered. A busy API server does not reach it.
+	// silenceLimit is how long the kernel of the API server may leave data or keepalive probes
+	// unanswered. A busy API server does not reach it.
 	silenceLimit = 2 * time.Second
-	// dialPause is the time after which another connection is tried beside the unanswered ones, up to maxDials.
+	// dialPause is the time after which another connection is tried beside the unanswered ones, up
+	// to maxDials.
 	dialPause   = 100 * time.Millisecond
 	maxDials    = 8
 	dialTimeout = 30 * time.Second
@@ -30,7 +33,8 @@ var apiDialer = net.Dialer{
 	},
 }
 
-// shortenHealthCheck covers an API server behind a proxy, whose kernel goes on answering. client-go reads these settings only from the environment.
+// shortenHealthCheck covers an API server behind a proxy, whose kernel goes on answering. client-go
+// reads these settings only from the environment.
 func shortenHealthCheck() {
 	setDefault(pingPauseVariable, "5")
 	setDefault("HTTP2_PING_TIMEOUT_SECONDS", "5")
@@ -38,8 +42,9 @@ func shortenHealthCheck() {
 
 const pingPauseVariable = "HTTP2_READ_IDLE_TIMEOUT_SECONDS"
 
-// PingOften is for a program that learns of a dead node only from its watches. A connection notices a dead API server soon after it has sent
-// something, so an idle one sends a ping of HTTP/2 each second. Call PingOften before [Config].
+// PingOften is for a program that learns of a dead node only from its watches. A connection notices
+// a dead API server soon after it has sent something, so an idle one sends a ping of HTTP/2 each
+// second. Call PingOften before [Config].
 func PingOften() { setDefault(pingPauseVariable, "1") }
 
 func setDefault(variable, value string) {
@@ -50,7 +55,8 @@ func setDefault(variable, value string) {
 
 type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
 
-// dialInParallel returns a function that repeats an attempt while it is unanswered, and returns the first result.
+// dialInParallel returns a function that repeats an attempt while it is unanswered, and returns the
+// first result.
 func dialInParallel(dial dialFunc) dialFunc {
 	type result struct {
 		conn net.Conn

@@ -18,11 +18,13 @@ import (
 
 func TestMain(m *testing.M) { nstest.Main(m.Run) }
 
-// The server never reads or writes, like an API server that is very busy. The dialer has no limit for silence, so only the connector ends a connection.
+// The server never reads or writes, like an API server that is very busy. The dialer has no limit
+// for silence, so only the connector ends a connection.
 func TestOnlyAConnectionWithASilentKernelIsLeft(t *testing.T) {
 	nstest.IP(t, "link set lo up")
 	for name, tc := range map[string]struct {
-		// drop is the format of a match of nftables. Its arguments are the ports of the client and of the server.
+		// drop is the format of a match of nftables. Its arguments are the ports of the client and
+		// of the server.
 		drop string
 		wait time.Duration
 		want error

@@ -15,16 +15,18 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// retryTransport repeats the reads that [access.WithRetries] marks while the API server does not answer. Without these retries, an informer
-// would get the error, and wait up to a minute before it tries again. That backoff would delay a failover even after the
-// API server is back. client-go has no option to change the backoff of informers.
+// retryTransport repeats the reads that [access.WithRetries] marks while the API server does not
+// answer. Without these retries, an informer would get the error, and wait up to a minute before it
+// tries again. That backoff would delay a failover even after the API server is back. client-go has
+// no option to change the backoff of informers.
 type retryTransport struct {
 	next        http.RoundTripper
 	logger      log.Logger
 	unreachable *atomic.Bool
 }
 
-// The pause between two requests is random, so that the speakers of a large cluster do not all reconnect at the same time.
+// The pause between two requests is random, so that the speakers of a large cluster do not all
+// reconnect at the same time.
 const (
 	minRetryPause = 500 * time.Millisecond
 	maxRetryPause = 1500 * time.Millisecond
@@ -64,7 +66,8 @@ func (t retryTransport) logChange(err error) {
 // WrappedRoundTripper lets client-go find the wrapped transport (k8s.io/apimachinery/pkg/util/net).
 func (t retryTransport) WrappedRoundTripper() http.RoundTripper { return t.next }
 
-// RetryingCache returns a constructor for a cache whose requests are all marked for retries. The cache shares its connections with the other clients.
+// RetryingCache returns a constructor for a cache whose requests are all marked for retries. The
+// cache shares its connections with the other clients.
 func RetryingCache(newCache cache.NewCacheFunc) cache.NewCacheFunc {
 	return func(cfg *rest.Config, o cache.Options) (cache.Cache, error) {
 		marking := *o.HTTPClient

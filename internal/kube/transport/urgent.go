@@ -11,11 +11,14 @@ import (
 	"github.com/herald-lb/herald/internal/kube/access"
 )
 
-// A member of etcd passes each write to its leader. If that is dead, the write fails only after 7 s, although another member leads after a second or two.
+// A member of etcd passes each write to its leader. If that is dead, the write fails only after 7
+// s, although another member leads after a second or two.
 const (
-	// copyPause is the time after which an urgent request without an answer is sent again. The earlier ones go on.
+	// copyPause is the time after which an urgent request without an answer is sent again. The
+	// earlier ones go on.
 	copyPause = 250 * time.Millisecond
-	// maxCopies limits how often one request is sent, and maxFailures how often it may fail while no copy is left.
+	// maxCopies limits how often one request is sent, and maxFailures how often it may fail while
+	// no copy is left.
 	maxCopies   = 10
 	maxFailures = 3
 )
@@ -26,20 +29,23 @@ type urgency struct {
 	waiting atomic.Int32
 
 	mu sync.Mutex
-	// The times of the last answer, of the last copy, and of the last answer that came before that of its original.
+	// The times of the last answer, of the last copy, and of the last answer that came before that
+	// of its original.
 	lastAnswer, lastCopy, overtaken time.Time
 }
 
-// doubtsServer reports whether a request waits for an API server that may have died with the node. One that has just answered has not, and may
-// be so busy with further requests that it acknowledges late.
+// doubtsServer reports whether a request waits for an API server that may have died with the node.
+// One that has just answered has not, and may be so busy with further requests that it acknowledges
+// late.
 func (u *urgency) doubtsServer() bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	return u.waiting.Load() > 0 && time.Since(u.lastAnswer) > silenceLimit
 }
 
-// admitCopy spares an API server that is only busy: there are no copies while answers arrive, and otherwise one in each pause. If that one is
-// answered first, the originals are probably lost, and all get a copy.
+// admitCopy spares an API server that is only busy: there are no copies while answers arrive, and
+// otherwise one in each pause. If that one is answered first, the originals are probably lost, and
+// all get a copy.
 func (u *urgency) admitCopy() bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()

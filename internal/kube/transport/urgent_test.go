@@ -16,8 +16,8 @@ import (
 	"github.com/herald-lb/herald/internal/kube/access"
 )
 
-// scriptedServer answers with the body of the request. "script" gets the number of the request, and returns the delay and the status, or 0 for a
-// lost connection.
+// scriptedServer answers with the body of the request. "script" gets the number of the request, and
+// returns the delay and the status, or 0 for a lost connection.
 type scriptedServer struct {
 	script   func(number int32) (time.Duration, int)
 	requests atomic.Int32

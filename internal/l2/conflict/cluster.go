@@ -7,9 +7,11 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Cluster is everything that a [Detector] knows about this node, the other nodes and the Services. No method changes anything.
+// Cluster is everything that a [Detector] knows about this node, the other nodes and the Services.
+// No method changes anything.
 type Cluster interface {
-	// Watched returns the addresses that this node has to watch, in any order: those that it owns, and those that it keeps because they have no owner.
+	// Watched returns the addresses that this node has to watch, in any order: those that it owns,
+	// and those that it keeps because they have no owner.
 	Watched() (owned, reserved []netip.Addr)
 	// HasService reports whether some Service has an address.
 	HasService(a netip.Addr) bool
@@ -27,6 +29,7 @@ type Cluster interface {
 	NodeWith(mac, source lb.MAC) lb.NodeName
 	// HasSpeaker reports whether a node is this node, has a speaker, or waits for its next speaker.
 	HasSpeaker(node lb.NodeName) bool
-	// UnidentifiedNodes yields the other nodes whose speakers may not have told their current MAC addresses.
+	// UnidentifiedNodes yields the other nodes whose speakers may not have told their current MAC
+	// addresses.
 	UnidentifiedNodes() iter.Seq[lb.Node]
 }

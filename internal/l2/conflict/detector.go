@@ -17,7 +17,8 @@ const Never = Time(math.MaxInt64)
 // Event is a fact from outside.
 type Event interface{ apply(*Detector) }
 
-// Sighting is a frame in which another machine uses an address: ARP with that sender address, or a neighbor advertisement.
+// Sighting is a frame in which another machine uses an address: ARP with that sender address, or a
+// neighbor advertisement.
 type Sighting struct {
 	// Address is the IP address that the machine uses.
 	Address netip.Addr
@@ -58,7 +59,8 @@ type Actions struct {
 
 // Frames are the actions that need sockets, in the order in which they have to be done.
 type Frames struct {
-	// Listen replaces the addresses for which the Detector needs the event [Sighting], unless it is nil.
+	// Listen replaces the addresses for which the Detector needs the event [Sighting], unless it is
+	// nil.
 	Listen *lb.Listening
 	// Round replaces the previous round, unless it is nil. It asks for the event [Asked].
 	Round *lb.Round
@@ -84,7 +86,8 @@ type Status struct {
 	Probed lb.ProbeResult
 }
 
-// Detector holds what one node knows about other machines that use its addresses. It is not safe for concurrent use.
+// Detector holds what one node knows about other machines that use its addresses. It is not safe
+// for concurrent use.
 type Detector struct {
 	// cluster answers questions about nodes, links and Services. It is the argument of New.
 	cluster Cluster
@@ -104,7 +107,8 @@ type Detector struct {
 
 	// suspects is sorted by address.
 	suspects []*suspect
-	// defendAt holds the earliest time of the next defense of each defended address. It outlasts a suspect and a change of the owner.
+	// defendAt holds the earliest time of the next defense of each defended address. It outlasts a
+	// suspect and a change of the owner.
 	defendAt map[netip.Addr]Time
 
 	// probes tracks the controller's last request.
@@ -131,14 +135,15 @@ func New(c Cluster) *Detector {
 	}
 }
 
-// Handle records an event, in the light of what the Cluster says at this moment. The next Step returns the actions that follow from it.
-// Before the first Step, Handle asks the Cluster nothing.
+// Handle records an event, in the light of what the Cluster says at this moment. The next Step
+// returns the actions that follow from it. Before the first Step, Handle asks the Cluster nothing.
 func (d *Detector) Handle(now Time, e Event) {
 	d.now = now
 	e.apply(d)
 }
 
-// Step does everything that is due at this time. It has to be called after events, and at the time Actions.Next.
+// Step does everything that is due at this time. It has to be called after events, and at the time
+// Actions.Next.
 func (d *Detector) Step(now Time) Actions {
 	d.now = now
 	if now >= d.due {

@@ -1,31 +1,37 @@
-// Package conflict finds other machines that use the address of a Service, or an address that the controller is about to assign. It has no
-// goroutines, locks, clocks or sockets.
+// Package conflict finds other machines that use the address of a Service, or an address that the
+// controller is about to assign. It has no goroutines, locks, clocks or sockets.
 //
 // # Contract
 //
-// A [Detector] has two kinds of input. [Event] values say what has happened, and [Cluster] answers its questions about nodes, links and Services.
-// [Detector.Step] returns [Actions]: the frames to send and to listen for. [Detector.Status] has the findings.
+// A [Detector] has two kinds of input. [Event] values say what has happened, and [Cluster] answers
+// its questions about nodes, links and Services. [Detector.Step] returns [Actions]: the frames to
+// send and to listen for. [Detector.Status] has the findings.
 //
-// Anybody can send the frames that this package looks at. So a conflict never changes who answers for an address: the Detector can only read the
-// Cluster, and no action starts or ends an announcement.
+// Anybody can send the frames that this package looks at. So a conflict never changes who answers
+// for an address: the Detector can only read the Cluster, and no action starts or ends an
+// announcement.
 //
-// Package ownership runs the Detector and implements Cluster, for speakers and for the members that provide the address of the API server.
-// responder.Lookout has the sockets.
+// Package ownership runs the Detector and implements Cluster, for speakers and for the members that
+// provide the address of the API server. responder.Lookout has the sockets.
 //
 // # How it works
 //
-// One node watches each address of a Service: its owner, or else its keeper. An unknown machine that uses a watched address becomes a suspect.
-// An inquiry then shows whether the suspect is a node, a proxy or a stranger. The Detector reports a stranger, and defends the address against it.
-// It also reports a node without a speaker. A probe of the controller is an inquiry about addresses that no Service shows yet.
+// One node watches each address of a Service: its owner, or else its keeper. An unknown machine
+// that uses a watched address becomes a suspect. An inquiry then shows whether the suspect is a
+// node, a proxy or a stranger. The Detector reports a stranger, and defends the address against it.
+// It also reports a node without a speaker. A probe of the controller is an inquiry about addresses
+// that no Service shows yet.
 //
 // # Differences from RFC 5227
 //
-//   - A probe is three frames 50 ms apart and a wait of 60 ms, because a Service waits. The RFC takes several seconds.
-//   - Addresses in use and in quarantine are probed periodically, which section 2.1 forbids. A machine that only answers clients would
-//     otherwise stay unnoticed.
-//   - After ten conflicts, the search goes on within the budget of the link. At one address a minute (section 2.1.1), 100 used addresses would
-//     take 90 minutes.
-//   - Package responder announces an address six times within 5 s and then once a minute, instead of twice.
+//   - A probe is three frames 50 ms apart and a wait of 60 ms, because a Service waits. The RFC
+//     takes several seconds.
+//   - Addresses in use and in quarantine are probed periodically, which section 2.1 forbids. A
+//     machine that only answers clients would otherwise stay unnoticed.
+//   - After ten conflicts, the search goes on within the budget of the link. At one address a
+//     minute (section 2.1.1), 100 used addresses would take 90 minutes.
+//   - Package responder announces an address six times within 5 s and then once a minute, instead
+//     of twice.
 //
 // # Files
 //

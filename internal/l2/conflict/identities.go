@@ -8,18 +8,21 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// If an unknown machine answers, an inquiry also asks for control addresses, whose users are known. A machine that answers for a decoy, which nobody
-// has, is a proxy. Otherwise, a machine that answers for the address of a node is that node. All other machines are strangers.
+// If an unknown machine answers, an inquiry also asks for control addresses, whose users are known.
+// A machine that answers for a decoy, which nobody has, is a proxy. Otherwise, a machine that
+// answers for the address of a node is that node. All other machines are strangers.
 
 const (
-	// identityTime is how long this speaker remembers what a machine is. maxIdentities limits these machines.
+	// identityTime is how long this speaker remembers what a machine is. maxIdentities limits these
+	// machines.
 	identityTime  = 5 * time.Minute
 	maxIdentities = 1024
 	// maxUnidentified limits the nodes with unknown MAC addresses that an inquiry asks for.
 	maxUnidentified = 64
 )
 
-// unusedIPv4 is an address for documentation (RFC 5737). A router with proxy ARP and a default route answers for it.
+// unusedIPv4 is an address for documentation (RFC 5737). A router with proxy ARP and a default
+// route answers for it.
 var unusedIPv4 = netip.AddrFrom4([4]byte{203, 0, 113, 254})
 
 // identity is what an inquiry has found out about a machine.
@@ -31,7 +34,8 @@ type identity struct {
 	until Time
 }
 
-// machineOf returns the node that has sent a frame, or whether a proxy has. A stand-in gives out another MAC address than its own, and so does a bond.
+// machineOf returns the node that has sent a frame, or whether a proxy has. A stand-in gives out
+// another MAC address than its own, and so does a bond.
 func (d *Detector) machineOf(s Sighting) (node lb.NodeName, proxy bool) {
 	node = d.cluster.NodeWith(s.MAC, s.Source)
 	if known, exists := d.identities[s.MAC]; exists && node == "" {
@@ -40,13 +44,15 @@ func (d *Detector) machineOf(s Sighting) (node lb.NodeName, proxy bool) {
 	return node, false
 }
 
-// isUnknown reports whether a frame comes from neither a node nor a proxy, as far as the Detector knows.
+// isUnknown reports whether a frame comes from neither a node nor a proxy, as far as the Detector
+// knows.
 func (d *Detector) isUnknown(s Sighting) bool {
 	node, proxy := d.machineOf(s)
 	return node == "" && !proxy
 }
 
-// identify records that a machine has answered for the address of a node, or for a decoy if the node is empty.
+// identify records that a machine has answered for the address of a node, or for a decoy if the
+// node is empty.
 func (d *Detector) identify(mac lb.MAC, node lb.NodeName) {
 	known, exists := d.identities[mac]
 	isProxy := exists && known.node == ""
@@ -74,7 +80,8 @@ func (d *Detector) askWhoAnswers(q *inquiry, sample lb.Query) {
 	d.due = d.now
 }
 
-// identifiesOn reports whether an inquiry asks for control addresses on a link, for the family of an address.
+// identifiesOn reports whether an inquiry asks for control addresses on a link, for the family of
+// an address.
 func (q *inquiry) identifiesOn(link string, a netip.Addr) bool {
 	return slices.ContainsFunc(q.samples, func(o lb.Query) bool { return o.Link == link && o.Address.Is4() == a.Is4() })
 }
@@ -90,7 +97,8 @@ func (d *Detector) askForDecoys(q *inquiry, sample lb.Query) {
 	}
 }
 
-// decoysFor returns addresses that no other machine has. IPv4 has no such address in the network of a link, except for that of this node.
+// decoysFor returns addresses that no other machine has. IPv4 has no such address in the network of
+// a link, except for that of this node.
 func (d *Detector) decoysFor(sample lb.Query) []netip.Addr {
 	if sample.Address.Is6() {
 		a := sample.Address.As16()

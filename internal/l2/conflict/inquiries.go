@@ -9,18 +9,20 @@ import (
 )
 
 const (
-	// An inquiry sends each query up to queryRounds times, and ends answerTime after the last one. RFC 5227 waits for seconds, but a new Service must not.
+	// An inquiry sends each query up to queryRounds times, and ends answerTime after the last one.
+	// RFC 5227 waits for seconds, but a new Service must not.
 	queryRounds = 3
 	queryPause  = 50 * time.Millisecond
 	answerTime  = 60 * time.Millisecond
-	// lateTime is how long answers still count after an inquiry. Machines that save power on a wireless network need several beacons.
+	// lateTime is how long answers still count after an inquiry. Machines that save power on a
+	// wireless network need several beacons.
 	lateTime = 2 * time.Second
 	// sendTime is how long a round may wait. After that, the inquiry ends without a result.
 	sendTime = time.Minute
 )
 
-// An inquiry finds out which machines use some addresses. Only one runs at a time. Its queries may wait for the budget of their link, so its times
-// count from the event [Asked].
+// An inquiry finds out which machines use some addresses. Only one runs at a time. Its queries may
+// wait for the budget of their link, so its times count from the event [Asked].
 type inquiry struct {
 	// id is that of the controller's request, or 0 if the inquiry is about suspects.
 	id uint64
@@ -58,11 +60,13 @@ type question struct {
 	sent int
 	// next is the earliest time to repeat the query.
 	next Time
-	// answers holds up to two unknown and two known machines: a proxy and nodes may answer besides the real user.
+	// answers holds up to two unknown and two known machines: a proxy and nodes may answer besides
+	// the real user.
 	answers []Sighting
 }
 
-// runInquiries continues the inquiry, or begins the most urgent one. A new Service does not wait for an inquiry about suspects, which begins again later.
+// runInquiries continues the inquiry, or begins the most urgent one. A new Service does not wait
+// for an inquiry about suspects, which begins again later.
 func (d *Detector) runInquiries() {
 	request := d.probes.waiting
 	running := d.inquiry != nil && !d.inquiry.ended
@@ -136,13 +140,15 @@ func (q *inquiry) heard(s Sighting) bool {
 	return o != nil && slices.ContainsFunc(o.answers, func(a Sighting) bool { return a.MAC == s.MAC })
 }
 
-// hasAnswerOf reports whether the result of an inquiry depends on what a machine is. The inquiry may be nil.
+// hasAnswerOf reports whether the result of an inquiry depends on what a machine is. The inquiry
+// may be nil.
 func (q *inquiry) hasAnswerOf(mac lb.MAC) bool {
 	isOfMachine := func(s Sighting) bool { return s.MAC == mac }
 	return q != nil && slices.ContainsFunc(q.questions, func(o *question) bool { return slices.ContainsFunc(o.answers, isOfMachine) })
 }
 
-// inquire sends the queries that are due, or ends the inquiry. It returns the time of the next step of the inquiry.
+// inquire sends the queries that are due, or ends the inquiry. It returns the time of the next step
+// of the inquiry.
 func (d *Detector) inquire(q *inquiry) Time {
 	for _, o := range q.questions {
 		if !d.cluster.CanAsk(o.Address, o.Link) {
@@ -176,7 +182,8 @@ func (d *Detector) inquire(q *inquiry) Time {
 	return d.now
 }
 
-// openQuestions returns the questions that have to be sent now, and the first time at which another one has to be sent.
+// openQuestions returns the questions that have to be sent now, and the first time at which another
+// one has to be sent.
 func (d *Detector) openQuestions(q *inquiry) (due []*question, next Time) {
 	next = Never
 	for _, o := range q.questions {
@@ -191,8 +198,8 @@ func (d *Detector) openQuestions(q *inquiry) (due []*question, next Time) {
 	return due, next
 }
 
-// isSettled reports whether another query could not change the result. Only a stranger settles an address of the inquiry: next to a node or a proxy,
-// its answer may have been lost.
+// isSettled reports whether another query could not change the result. Only a stranger settles an
+// address of the inquiry: next to a node or a proxy, its answer may have been lost.
 func (d *Detector) isSettled(q *inquiry, o *question) bool {
 	node, isControl := q.controls[o.Address]
 	switch {
@@ -234,7 +241,8 @@ func (e Asked) apply(d *Detector) {
 	d.due = d.now
 }
 
-// abandon ends an inquiry whose queries may not have reached anybody. That is no silence, so there is no result.
+// abandon ends an inquiry whose queries may not have reached anybody. That is no silence, so there
+// is no result.
 func (d *Detector) abandon(q *inquiry, link string) {
 	d.endRequest(q.id)
 	d.note("cannot send probes", link)

@@ -9,7 +9,8 @@ import (
 )
 
 const (
-	// If a request is not answered after firstProgress, the speaker reports that it works on it, and again after each progressPause.
+	// If a request is not answered after firstProgress, the speaker reports that it works on it,
+	// and again after each progressPause.
 	firstProgress = 500 * time.Millisecond
 	progressPause = 2 * time.Second
 	// maxNewcomers limits [lb.Round.Newcomers].
@@ -43,8 +44,8 @@ func (e Probe) apply(d *Detector) {
 
 func (e Released) apply(d *Detector) { d.released[netip.Addr(e)] = d.now + releaseTime }
 
-// beginRequest begins the inquiry for the waiting request, unless this node could not hear the answers for one of the addresses. The controller
-// then asks another speaker.
+// beginRequest begins the inquiry for the waiting request, unless this node could not hear the
+// answers for one of the addresses. The controller then asks another speaker.
 func (d *Detector) beginRequest() {
 	p := &d.probes
 	r := p.waiting
@@ -66,7 +67,8 @@ func (d *Detector) beginRequest() {
 	d.beginInquiry(r.ID, r.Pace, r.Addresses)
 }
 
-// cannotProbe reports whether a machine with an address may be on a link that does not work. The silence of the other links would prove nothing.
+// cannotProbe reports whether a machine with an address may be on a link that does not work. The
+// silence of the other links would prove nothing.
 func (d *Detector) cannotProbe(a netip.Addr) bool {
 	links := d.cluster.ProbeLinks(a)
 	fails := func(link string) bool { return !d.cluster.CanAsk(a, link) }
@@ -107,8 +109,9 @@ func (d *Detector) answerRequest(q *inquiry) {
 	d.out.StatusChanged = true
 }
 
-// resultOf returns the result of a request. A node can have more addresses than Kubernetes knows. But its answer does not count if a Service
-// has just had the address: its speaker, or its kube-proxy in IPVS mode, may not know of the change yet. The result names a node only if no
+// resultOf returns the result of a request. A node can have more addresses than Kubernetes knows.
+// But its answer does not count if a Service has just had the address: its speaker, or its
+// kube-proxy in IPVS mode, may not know of the change yet. The result names a node only if no
 // stranger has the address, too.
 func (d *Detector) resultOf(q *inquiry) lb.ProbeResult {
 	result := lb.ProbeResult{ID: q.id}
@@ -130,7 +133,8 @@ func (d *Detector) resultOf(q *inquiry) lb.ProbeResult {
 	return result
 }
 
-// usersOf returns the answers for the addresses of an inquiry. It adds the addresses of this node, because the kernel does not answer its own node.
+// usersOf returns the answers for the addresses of an inquiry. It adds the addresses of this node,
+// because the kernel does not answer its own node.
 func (d *Detector) usersOf(q *inquiry) (users []Sighting) {
 	for _, o := range q.questions {
 		if _, isControl := q.controls[o.Address]; !isControl {

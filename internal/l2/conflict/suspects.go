@@ -11,9 +11,11 @@ import (
 )
 
 const (
-	// defenseInterval is DEFEND_INTERVAL of RFC 5227. It is also the time between two inquiries about a conflict.
+	// defenseInterval is DEFEND_INTERVAL of RFC 5227. It is also the time between two inquiries
+	// about a conflict.
 	defenseInterval = 10 * time.Second
-	// A conflict is over when the other machine has been silent for conflictTime, and in silentInquiries. These may wait for the budget of the link.
+	// A conflict is over when the other machine has been silent for conflictTime, and in
+	// silentInquiries. These may wait for the budget of the link.
 	conflictTime    = 35 * time.Second
 	silentInquiries = 2
 	// maxAsked limits the suspects of one inquiry.
@@ -54,7 +56,8 @@ func (d *Detector) isSuspicious(s Sighting) bool {
 	return d.watch.has(s.Address) && !d.isHarmless(s) && slices.Contains(d.cluster.ProbeLinks(s.Address), s.Link)
 }
 
-// isHarmless reports whether a frame comes from a proxy, or from a node with a speaker. That speaker reports itself if its kernel answers.
+// isHarmless reports whether a frame comes from a proxy, or from a node with a speaker. That
+// speaker reports itself if its kernel answers.
 func (d *Detector) isHarmless(s Sighting) bool {
 	node, proxy := d.machineOf(s)
 	return proxy || d.cluster.HasSpeaker(node)
@@ -90,12 +93,14 @@ func (d *Detector) recordSuspect(s Sighting) {
 	d.due = d.now
 }
 
-// isReplaceable reports whether another stranger may take the place of a suspect. An active stranger stays, so a flood of MAC addresses is one conflict.
+// isReplaceable reports whether another stranger may take the place of a suspect. An active
+// stranger stays, so a flood of MAC addresses is one conflict.
 func (d *Detector) isReplaceable(s *suspect) bool {
 	return s.node != "" || d.now >= s.seen+2*defenseInterval
 }
 
-// askAboutSuspects begins an inquiry about the suspects that have waited longest. It hurries only if the defense against a new claim waits for it.
+// askAboutSuspects begins an inquiry about the suspects that have waited longest. It hurries only
+// if the defense against a new claim waits for it.
 func (d *Detector) askAboutSuspects() {
 	var due []*suspect
 	for _, s := range d.suspects {
@@ -138,7 +143,8 @@ func (d *Detector) judgeSuspects(q *inquiry) {
 		if !heard {
 			s.silences++
 		}
-		// A suspect that has appeared during the inquiry, or on a link that does not work, may not have been asked what it is.
+		// A suspect that has appeared during the inquiry, or on a link that does not work, may not
+		// have been asked what it is.
 		identified := q.identifiesOn(s.Link, s.Address) || !d.isUnknown(s.Sighting)
 		if identified && len(d.queriesFor(s.Address, true)) > 0 {
 			s.node, _ = d.machineOf(s.Sighting)
@@ -184,12 +190,14 @@ func (d *Detector) isCleared(s *suspect) bool {
 	return gone || harmless || !d.watch.has(s.Address)
 }
 
-// isConfirmed reports whether a suspect is a conflict. A proxy that has not heard the inquiry would look like a stranger, so silence confirms nothing.
+// isConfirmed reports whether a suspect is a conflict. A proxy that has not heard the inquiry would
+// look like a stranger, so silence confirms nothing.
 func (s *suspect) isConfirmed() bool {
 	return s.asked && (s.answered || s.Broadcast)
 }
 
-// defend fetches the clients back from a stranger, as soon as the last defense of the address is long enough ago.
+// defend fetches the clients back from a stranger, as soon as the last defense of the address is
+// long enough ago.
 func (d *Detector) defend(s *suspect) {
 	if at := d.defendAt[s.Address]; d.now < at {
 		d.wakeAt(at)

@@ -10,9 +10,11 @@ import (
 )
 
 const (
-	// sweepInterval is the time between two queries for a watched address. Without them, a machine that only answers clients would stay unnoticed.
+	// sweepInterval is the time between two queries for a watched address. Without them, a machine
+	// that only answers clients would stay unnoticed.
 	sweepInterval = 2 * time.Minute
-	// The watched addresses are updated watchDelay after a change, so that a failover does not wait for that, and at most once in watchPause.
+	// The watched addresses are updated watchDelay after a change, so that a failover does not wait
+	// for that, and at most once in watchPause.
 	watchDelay = 100 * time.Millisecond
 	watchPause = 500 * time.Millisecond
 )
@@ -46,7 +48,8 @@ func (OwnersChanged) apply(d *Detector) {
 	}
 }
 
-// updateWatched reads the watched addresses if that is due. It asks once for each address that is new, or that this node has begun to own.
+// updateWatched reads the watched addresses if that is due. It asks once for each address that is
+// new, or that this node has begun to own.
 func (d *Detector) updateWatched() {
 	w := &d.watch
 	if w.updateAt == 0 || d.now < w.updateAt {

@@ -1,8 +1,9 @@
-// Package driver connects an [ownership.Machine] with the world. It delivers the events of gossip, pings, links and the neighbor table, and
-// carries out the actions. It decides nothing. Speakers use it, and so do the members that provide the address of the API server.
+// Package driver connects an [ownership.Machine] with the world. It delivers the events of gossip,
+// pings, links and the neighbor table, and carries out the actions. It decides nothing. Speakers
+// use it, and so do the members that provide the address of the API server.
 //
-// One goroutine steps the Machine. It waits for nothing but replies to its pings, so nothing else delays a failover.
-// Events that arrive during a step are handled together in the next one.
+// One goroutine steps the Machine. It waits for nothing but replies to its pings, so nothing else
+// delays a failover. Events that arrive during a step are handled together in the next one.
 //
 //	driver.go         When does the Machine run, and who gets its actions?
 //	gossip.go         How do members and messages become events, and back?
@@ -44,11 +45,14 @@ type Config struct {
 	Members *gossip.Members
 	// Announcer is started by the caller, because it outlives the Driver.
 	Announcer *responder.Announcer
-	// Observe gets the results of each step that concern users, before the announcer gets them. It must not block, and may be nil.
+	// Observe gets the results of each step that concern users, before the announcer gets them. It
+	// must not block, and may be nil.
 	Observe func(Result)
-	// Answering gets all announcements after each change, before the announcer gets them. It must not block, and may be nil.
+	// Answering gets all announcements after each change, before the announcer gets them. It must
+	// not block, and may be nil.
 	Answering func([]lb.Announcement)
-	// Neighbors gets the MAC addresses of the other nodes after each change. It must not block, and may be nil.
+	// Neighbors gets the MAC addresses of the other nodes after each change. It must not block, and
+	// may be nil.
 	Neighbors func([]lb.Neighbor)
 }
 
@@ -70,7 +74,8 @@ type Result struct {
 // maxQueued limits the events from the network that wait for the next step.
 const maxQueued = 4096
 
-// maxFrames limits the events from frames that wait for the next step. They wait for frameDelay at most, so that a flood causes few steps.
+// maxFrames limits the events from frames that wait for the next step. They wait for frameDelay at
+// most, so that a flood causes few steps.
 const maxFrames, frameDelay = 1024, 20 * time.Millisecond
 
 // Driver runs a Machine in one goroutine, which sleeps on a kernel timer.
@@ -105,7 +110,8 @@ type Driver struct {
 	mu sync.Mutex
 	// queue holds the events for the next step.
 	queue []ownership.Event
-	// frames holds the events in the queue that come from frames. Anybody can send these, so they have their own limit, and repetitions are dropped.
+	// frames holds the events in the queue that come from frames. Anybody can send these, so they
+	// have their own limit, and repetitions are dropped.
 	frames map[ownership.Event]bool
 	// timer starts the next step. It is nil unless Start runs.
 	timer *timer
@@ -124,8 +130,8 @@ type Driver struct {
 	slowUntil ownership.Time
 	// onlyReplies is the memory for the events of a step at rest.
 	onlyReplies [1]ownership.Event
-	// pingsNotSent has an event for each ping of the last step for which the budget had no room. The next
-	// step begins with them.
+	// pingsNotSent has an event for each ping of the last step for which the budget had no room.
+	// The next step begins with them.
 	pingsNotSent []ownership.Event
 	// links are the links of the kernel, from the last SetLinks.
 	links []lb.Link
@@ -163,7 +169,8 @@ func (d *Driver) Post(events ...ownership.Event) {
 	}
 }
 
-// offer queues an event from the network, unless too many are waiting. If it is not urgent, it waits for the next step.
+// offer queues an event from the network, unless too many are waiting. If it is not urgent, it
+// waits for the next step.
 func (d *Driver) offer(e ownership.Event, urgent bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -211,11 +218,13 @@ func (d *Driver) SetLinks(links []lb.Link) {
 	d.Post(liveness.Links(d.usable))
 }
 
-// After a pause of pauseTime, the others may have taken the addresses of this node. Their messages have arrived within catchUpTime.
+// After a pause of pauseTime, the others may have taken the addresses of this node. Their messages
+// have arrived within catchUpTime.
 const pauseTime, catchUpTime = 400 * time.Millisecond, 300 * time.Millisecond
 
-// Outdated is the callback of the same name in [responder.Config]. It reports whether this process has just been frozen. Its announcer would
-// otherwise go on with an old burst, and answer old requests.
+// Outdated is the callback of the same name in [responder.Config]. It reports whether this process
+// has just been frozen. Its announcer would otherwise go on with an old burst, and answer old
+// requests.
 func (d *Driver) Outdated() bool {
 	now := time.Since(d.zero)
 	return d.overdue(now) || now < ownership.Time(d.resumed.Load())+catchUpTime
@@ -254,7 +263,8 @@ func (d *Driver) Now() ownership.Time { return time.Since(d.zero) }
 // FirstSearchEnded is closed when the first search for the other speakers has ended.
 func (d *Driver) FirstSearchEnded() <-chan struct{} { return d.gossip.searchEnded }
 
-// Start runs until ctx ends and this speaker has left the ring. It withdraws nothing: the announcer answers until other nodes have taken over.
+// Start runs until ctx ends and this speaker has left the ring. It withdraws nothing: the announcer
+// answers until other nodes have taken over.
 func (d *Driver) Start(ctx context.Context) error {
 	t, err := newTimer()
 	if err != nil {
@@ -285,7 +295,8 @@ func (d *Driver) setTimer(t *timer) {
 	d.Post()
 }
 
-// watchSockets tells the Machine if the announcer cannot open a socket, or can again. Other nodes then have to announce on that link.
+// watchSockets tells the Machine if the announcer cannot open a socket, or can again. Other nodes
+// then have to announce on that link.
 func (d *Driver) watchSockets(ctx context.Context) {
 	for {
 		select {
@@ -309,7 +320,8 @@ func (d *Driver) Step() {
 	}
 }
 
-// advance runs the Machine, and sets the timer, unless the next step is due already. A busy process notices an expired timer late.
+// advance runs the Machine, and sets the timer, unless the next step is due already. A busy process
+// notices an expired timer late.
 func (d *Driver) advance() (due bool) {
 	d.stepping.Lock()
 	defer d.stepping.Unlock()

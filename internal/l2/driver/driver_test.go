@@ -44,7 +44,8 @@ func TestMergedListsMatchAMap(t *testing.T) {
 	}
 }
 
-// The speakers gossip over loopback. The second one ranks first, and learns from the first one that clients still use that node.
+// The speakers gossip over loopback. The second one ranks first, and learns from the first one that
+// clients still use that node.
 func TestANewSpeakerLearnsTheHoldersOverGossip(t *testing.T) {
 	ctx, stop := context.WithTimeout(t.Context(), 2*time.Minute)
 	var running sync.WaitGroup

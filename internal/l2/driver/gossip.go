@@ -36,7 +36,8 @@ func (g gossipHandler) run(ctx context.Context) error {
 	return nil
 }
 
-// LeaveMessage returns the message with which the speaker of a node says that it stops. "returns" means that it expects a successor.
+// LeaveMessage returns the message with which the speaker of a node says that it stops. "returns"
+// means that it expects a successor.
 func LeaveMessage(node lb.NodeName, returns bool) []byte {
 	return encode(ownership.Message{Notice: liveness.Notice{Leaving: node, Restarts: returns}})
 }

@@ -17,7 +17,8 @@ import (
 // neighborTableInterval is the longest time between two reads of the neighbor table.
 const neighborTableInterval = 15 * time.Second
 
-// neighborTable reads the neighbor table of the kernel. It has its own goroutine, because a node can have very many neighbors and routes.
+// neighborTable reads the neighbor table of the kernel. It has its own goroutine, because a node
+// can have very many neighbors and routes.
 type neighborTable struct {
 	// Driver gets the event [liveness.Neighbors] after each read.
 	*Driver

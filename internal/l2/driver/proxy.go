@@ -17,7 +17,8 @@ func (d *Driver) askProxy(q ownership.ProxyQuestion) {
 	d.Post(ownership.ProxyAnswer{Node: q.Node, Hangs: hangs(q.Addr, grading.ProxyTimeout)})
 }
 
-// hangs reports whether a port accepts a connection, and then sends nothing. The kernel accepts connections for a program that does not run.
+// hangs reports whether a port accepts a connection, and then sends nothing. The kernel accepts
+// connections for a program that does not run.
 func hangs(addr netip.AddrPort, timeout time.Duration) bool {
 	dialer := net.Dialer{Timeout: timeout}
 	conn, err := dialer.DialContext(context.Background(), "tcp", addr.String())

@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// timer is a kernel timer: see timerfd_create(2). It saves CPU time: its expiry wakes one thread, whereas a timer of the Go runtime
-// wakes three threads, one of them twice.
+// timer is a kernel timer: see timerfd_create(2). It saves CPU time: its expiry wakes one thread,
+// whereas a timer of the Go runtime wakes three threads, one of them twice.
 type timer struct {
 	// file owns the timer's descriptor. Closing it ends run.
 	file *os.File
@@ -36,8 +36,8 @@ func (t timer) set(after time.Duration) {
 	_ = t.conn.Control(func(fd uintptr) { _ = unix.TimerfdSettime(int(fd), 0, &next, nil) })
 }
 
-// run calls tick at once, and each time the timer expires, until the timer is closed. It never reads the timer: the runtime reports each expiry
-// once, and setting the timer clears it.
+// run calls tick at once, and each time the timer expires, until the timer is closed. It never
+// reads the timer: the runtime reports each expiry once, and setting the timer clears it.
 func (t timer) run(tick func()) {
 	_ = t.conn.Read(func(uintptr) (done bool) {
 		tick()

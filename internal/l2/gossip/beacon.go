@@ -25,7 +25,8 @@ import (
 //	 1  the gossip address of the sender, in the form of IPv6
 //	17  HMAC-SHA256 of the bytes before
 //
-// A beacon only says where to try a join. So a replayed one causes no more than a failed join, or one beacon in answerPause.
+// A beacon only says where to try a join. So a replayed one causes no more than a failed join, or
+// one beacon in answerPause.
 const (
 	beaconTells, beaconAsks = 1, 2
 	beaconText              = 17
@@ -36,7 +37,8 @@ const (
 	// A new member asks firstAsks times, and waits for askPause after each time.
 	firstAsks, askPause = 3, 200 * time.Millisecond
 	answerPause         = 100 * time.Millisecond
-	// Further beacons join members that could not hear each other at their start, for example because a switch port was blocked.
+	// Further beacons join members that could not hear each other at their start, for example
+	// because a switch port was blocked.
 	alonePause, beaconPause = time.Second, 10 * time.Second
 	// An address is forgotten after beaconLifetime without a beacon. maxHeard limits the addresses.
 	beaconLifetime, maxHeard = 10 * time.Minute, 64
@@ -64,7 +66,8 @@ type Beacon struct {
 	heard map[netip.Addr]time.Time
 }
 
-// OpenBeacon opens a socket on the link with this index. "self" is the address and port of gossip, and "secret" its key.
+// OpenBeacon opens a socket on the link with this index. "self" is the address and port of gossip,
+// and "secret" its key.
 func OpenBeacon(link int, self netip.AddrPort, secret []byte) (*Beacon, error) {
 	all := netip.IPv6LinkLocalAllNodes().WithZone(strconv.Itoa(link))
 	if self.Addr().Is4() {
@@ -83,7 +86,8 @@ func newBeacon(self netip.Addr, secret []byte) *Beacon {
 	return &Beacon{self: self, key: sign(secret, []byte("beacon")), asked: make(chan struct{}), answerIt: wake.New(), heard: map[netip.Addr]time.Time{}}
 }
 
-// listenToAll binds a socket to the address of all hosts. Package net would bind it to the wildcard address, which collides with the socket of gossip.
+// listenToAll binds a socket to the address of all hosts. Package net would bind it to the wildcard
+// address, which collides with the socket of gossip.
 func listenToAll(link int, all netip.AddrPort) (*net.UDPConn, error) {
 	family, to := unix.AF_INET6, unix.Sockaddr(&unix.SockaddrInet6{Addr: all.Addr().As16(), Port: int(all.Port()), ZoneId: uint32(link)})
 	if all.Addr().Is4() {

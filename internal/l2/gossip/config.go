@@ -19,24 +19,26 @@ const DefaultPort = 7946
 type Config struct {
 	// NodeName is the name of the Kubernetes node. It is also the name of the member.
 	NodeName string
-	// BindAddr is the address to listen on. It is also advertised to the other members. If it is 0.0.0.0 or ::, the address of
-	// the node is advertised instead.
+	// BindAddr is the address to listen on. It is also advertised to the other members. If it is
+	// 0.0.0.0 or ::, the address of the node is advertised instead.
 	BindAddr string
 	// BindPort is the port of all members. The default is [DefaultPort].
 	BindPort int
-	// SecretKey is the content of the key file. If it is empty, gossip is not encrypted. See also [Members.SetSecretKey].
+	// SecretKey is the content of the key file. If it is empty, gossip is not encrypted. See also
+	// [Members.SetSecretKey].
 	SecretKey []byte
 	// WAN selects timing for links with high latency.
 	WAN bool
-	// Watched means that pings or another faster check detect most failures. Gossip then probes less often, which saves CPU time.
+	// Watched means that pings or another faster check detect most failures. Gossip then probes
+	// less often, which saves CPU time.
 	Watched bool
 	// Suspicion is how long a suspect member has to answer. Zero leaves that to the other settings.
 	Suspicion time.Duration
 	// Overrides is the content of the memberlist configuration file, if there is one. It replaces all
 	// timing settings; see [ParseOverrides].
 	Overrides []byte
-	// Leaving is a callback that runs when this member begins to leave. It returns a last message for all members, and may block for a moment.
-	// It may be nil.
+	// Leaving is a callback that runs when this member begins to leave. It returns a last message
+	// for all members, and may block for a moment. It may be nil.
 	Leaving func() []byte
 }
 
@@ -69,8 +71,9 @@ func (c Config) memberlistConfig() (*memberlist.Config, error) {
 	return mc, nil
 }
 
-// advertiseAddr returns the address at which the other members reach this member. They cannot connect to a wildcard
-// address. For a wildcard, the function returns the address of the node, chosen in the same way as the kubelet chooses it.
+// advertiseAddr returns the address at which the other members reach this member. They cannot
+// connect to a wildcard address. For a wildcard, the function returns the address of the node,
+// chosen in the same way as the kubelet chooses it.
 func advertiseAddr(bind netip.Addr) (string, error) {
 	if !bind.IsUnspecified() {
 		return bind.String(), nil
@@ -95,13 +98,15 @@ func (c Config) profile() (*memberlist.Config, error) {
 	return lanProfile(c.Watched), nil
 }
 
-// lanProfile is the profile for nodes on one LAN. It detects a failed node in about 0.3 s with up to 10 nodes, and 0.5 s with 100. A member
-// becomes suspect if it does not answer a probe within 50 ms, and then no indirect or TCP probe succeeds within another 50 ms. With up to 10 nodes,
-// the member then has twice the probe interval to refute the suspicion. An overloaded member waits longer before it suspects others
-// (AwarenessMaxMultiplier).
+// lanProfile is the profile for nodes on one LAN. It detects a failed node in about 0.3 s with up
+// to 10 nodes, and 0.5 s with 100. A member becomes suspect if it does not answer a probe within 50
+// ms, and then no indirect or TCP probe succeeds within another 50 ms. With up to 10 nodes, the
+// member then has twice the probe interval to refute the suspicion. An overloaded member waits
+// longer before it suspects others (AwarenessMaxMultiplier).
 //
-// If watched is true, probes are five times less frequent, and detection takes five times as long. The process wakes less often and saves CPU time.
-// A suspect member, including a speaker of MetalLB, then has one second to refute the suspicion. That is enough even with 10% packet loss.
+// If watched is true, probes are five times less frequent, and detection takes five times as long.
+// The process wakes less often and saves CPU time. A suspect member, including a speaker of
+// MetalLB, then has one second to refute the suspicion. That is enough even with 10% packet loss.
 func lanProfile(watched bool) *memberlist.Config {
 	mc := memberlist.DefaultLANConfig()
 	mc.ProbeInterval = 100 * time.Millisecond

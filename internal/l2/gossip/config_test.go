@@ -142,7 +142,8 @@ func TestParseOverridesErrors(t *testing.T) {
 	}
 }
 
-// FuzzParseOverrides checks that ParseOverrides accepts a file only if its timer values are valid for memberlist.
+// FuzzParseOverrides checks that ParseOverrides accepts a file only if its timer values are valid
+// for memberlist.
 func FuzzParseOverrides(f *testing.F) {
 	f.Add([]byte(completeFile))
 	f.Add([]byte(`{"TCPTimeout": "1h"}`))

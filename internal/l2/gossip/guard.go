@@ -12,11 +12,14 @@ import (
 )
 
 const (
-	// guards is the number of guards per member. A guard is another member that keeps a TCP connection open to detect a crash.
+	// guards is the number of guards per member. A guard is another member that keeps a TCP
+	// connection open to detect a crash.
 	guards = 2
-	// guardPause is the pause before a guard opens a new connection, or looks at a ring that has changed.
+	// guardPause is the pause before a guard opens a new connection, or looks at a ring that has
+	// changed.
 	guardPause = time.Second
-	// refusedPause is the pause after a connection has ended or was refused. It is long, because older speaker versions close every guard connection.
+	// refusedPause is the pause after a connection has ended or was refused. It is long, because
+	// older speaker versions close every guard connection.
 	refusedPause = 5 * time.Second
 )
 
@@ -30,7 +33,8 @@ const (
 type guard struct {
 	// Members provides the ring, the transport and the handler.
 	*Members
-	// place is the position of the guarded member in the ring (sorted by name), counted from this member. 0 is the next member.
+	// place is the position of the guarded member in the ring (sorted by name), counted from this
+	// member. 0 is the next member.
 	place int
 }
 
@@ -61,8 +65,9 @@ func (g guard) next() Member {
 	return all[(own+g.place+1)%len(all)]
 }
 
-// hold keeps a connection to another member while that member is at g.place in the ring. It returns true if the connection has ended, or was refused.
-// If the other side closes a connection that has been open for at least guardPause, the other speaker has exited.
+// hold keeps a connection to another member while that member is at g.place in the ring. It returns
+// true if the connection has ended, or was refused. If the other side closes a connection that has
+// been open for at least guardPause, the other speaker has exited.
 func (g guard) hold(ctx context.Context, other Member) (ended bool) {
 	conn, err := g.transport.hold(other.Addr)
 	if err != nil {

@@ -20,7 +20,8 @@ func TestTwoMembersNoticeACrashBeforeGossipDoes(t *testing.T) {
 	for _, m := range all {
 		wait(t, m, "node-1", "node-2", "node-3", "node-4")
 	}
-	// Older speaker versions close guard connections immediately. So a closed connection counts as a crash only if it was open for a while.
+	// Older speaker versions close guard connections immediately. So a closed connection counts as
+	// a crash only if it was open for a while.
 	for range 2 {
 		await(t, "two members keep a connection", func() bool { return all[3].transport.held.Load() == guards })
 		time.Sleep(2 * guardPause)

@@ -17,17 +17,20 @@ import (
 )
 
 const (
-	// offerPause is how often a member that still uses an old key gets a second copy of a packet, encrypted with the new key.
+	// offerPause is how often a member that still uses an old key gets a second copy of a packet,
+	// encrypted with the new key.
 	offerPause = 10 * time.Second
 	// oldKeyLifetime is how long the key of an old secret is still accepted after the key's last use.
 	oldKeyLifetime = 10 * time.Minute
 )
 
-// keyring holds the gossip keys. The speakers of MetalLB derive the key from the secret in one of two ways, and each version
-// knows only one way. Herald accepts both keys, and encrypts each message with the key that the receiver uses. All members can
-// then read what Herald sends, and Herald relays probes between members that cannot decrypt each other's messages.
+// keyring holds the gossip keys. The speakers of MetalLB derive the key from the secret in one of
+// two ways, and each version knows only one way. Herald accepts both keys, and encrypts each
+// message with the key that the receiver uses. All members can then read what Herald sends, and
+// Herald relays probes between members that cannot decrypt each other's messages.
 //
-// The same mechanism handles a change of the secret: two members switch to the new key as soon as both have that key.
+// The same mechanism handles a change of the secret: two members switch to the new key as soon as
+// both have that key.
 type keyring struct {
 	// mu guards secret, keys and inUse, and the times in their elements.
 	mu sync.Mutex
@@ -70,12 +73,14 @@ func newKeyring(secret []byte) *keyring {
 	return k
 }
 
-// SetSecretKey sets the current content of the key file. The old key stays in use until all members have the new one. Call
-// SetSecretKey regularly, even if the file has not changed: the call removes old keys that no member has used for some time.
+// SetSecretKey sets the current content of the key file. The old key stays in use until all members
+// have the new one. Call SetSecretKey regularly, even if the file has not changed: the call removes
+// old keys that no member has used for some time.
 func (m *Members) SetSecretKey(secret []byte) (changed bool) { return m.transport.set(secret) }
 
-// UnknownKey signals that a message was encrypted with a key that this member does not have. The sender may be a new speaker with a newer key.
-// That speaker's attempt to join fails unless this member gets the key within a second.
+// UnknownKey signals that a message was encrypted with a key that this member does not have. The
+// sender may be a new speaker with a newer key. That speaker's attempt to join fails unless this
+// member gets the key within a second.
 func (m *Members) UnknownKey() <-chan struct{} { return m.transport.unknown }
 
 func (k *keyring) set(secret []byte) (changed bool) {
@@ -109,8 +114,9 @@ func hashedKey(secret []byte) []byte {
 	return sum[:]
 }
 
-// paddedKey returns the AES-256 key of Herald 0.1 and of MetalLB before 0.16.2: the first 32 bytes of the secret. A shorter
-// secret is padded with the first bytes of the SHA-256 sum of an empty string.
+// paddedKey returns the AES-256 key of Herald 0.1 and of MetalLB before 0.16.2: the first 32 bytes
+// of the secret. A shorter secret is padded with the first bytes of the SHA-256 sum of an empty
+// string.
 func paddedKey(secret []byte) []byte {
 	return append(bytes.Clone(secret), hashedKey(nil)...)[:32]
 }
@@ -122,8 +128,9 @@ func (k *keyring) encrypted() bool {
 	return len(k.keys) > 0
 }
 
-// packetKeys returns the keys for a packet. The caller sends one copy for each key. If no message from the receiver has arrived yet,
-// the result has all keys. While the receiver uses an old secret, the result also includes the new key, once per offerPause.
+// packetKeys returns the keys for a packet. The caller sends one copy for each key. If no message
+// from the receiver has arrived yet, the result has all keys. While the receiver uses an old
+// secret, the result also includes the new key, once per offerPause.
 func (k *keyring) packetKeys(to netip.Addr) []*key {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -158,7 +165,8 @@ func (k *keyring) isMember(addr netip.Addr) bool {
 	return k.inUse[addr] != nil
 }
 
-// forget drops the recorded key of a member, so that the next packets are sent with every key. The member may have restarted with another key.
+// forget drops the recorded key of a member, so that the next packets are sent with every key. The
+// member may have restarted with another key.
 func (k *keyring) forget(member netip.Addr) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -206,8 +214,8 @@ func (k *keyring) candidates(from netip.Addr) []*key {
 	return slices.Clone(k.keys)
 }
 
-// heard remembers which key a member uses. After a member has used the key of a newer secret, heard does not go back to an older key:
-// a packet with the older key was probably delayed.
+// heard remembers which key a member uses. After a member has used the key of a newer secret, heard
+// does not go back to an older key: a packet with the older key was probably delayed.
 func (k *keyring) heard(from netip.Addr, used *key) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -42,8 +42,9 @@ func TestPaddingDoesNotChangeTheSecret(t *testing.T) {
 	}
 }
 
-// plain starts a member that uses memberlist without our transport, as a speaker of MetalLB does. The function derive computes the key
-// from the secret in l.config. If derive is nil, gossip is not encrypted.
+// plain starts a member that uses memberlist without our transport, as a speaker of MetalLB does.
+// The function derive computes the key from the secret in l.config. If derive is nil, gossip is not
+// encrypted.
 func (l *lan) plain(t *testing.T, node int, derive func([]byte) []byte) *memberlist.Memberlist {
 	t.Helper()
 	cfg := l.config(node)
@@ -73,7 +74,8 @@ func await(t *testing.T, what string, holds func() bool) {
 	}
 }
 
-// Nodes 3 and 4 stand for speakers of MetalLB 0.16.1 and 0.16.2, which cannot decrypt each other's messages.
+// Nodes 3 and 4 stand for speakers of MetalLB 0.16.1 and 0.16.2, which cannot decrypt each other's
+// messages.
 func TestSpeakersOfAllVersionsOfMetalLBAreInOneRing(t *testing.T) {
 	t.Parallel()
 	l := &lan{net: 20, nodes: 4}
@@ -113,7 +115,8 @@ func TestWithoutASecretGossipIsNotEncrypted(t *testing.T) {
 	}
 }
 
-// Kubernetes updates the key file of each node at a different time, and a newly started speaker has only the new key.
+// Kubernetes updates the key file of each node at a different time, and a newly started speaker has
+// only the new key.
 func TestAChangedSecretDoesNotSplitTheRing(t *testing.T) {
 	t.Parallel()
 	l := &lan{net: 23, nodes: 3}
@@ -137,8 +140,8 @@ func TestAChangedSecretDoesNotSplitTheRing(t *testing.T) {
 	await(t, "nodes 1 and 2 use the new key", func() bool { return usesNew(m1, 2) && usesNew(m2, 1) })
 }
 
-// After a change of the Secret, a speaker may start before any other speaker has the new key. If the new speaker did not find the others,
-// it would announce as if it were alone.
+// After a change of the Secret, a speaker may start before any other speaker has the new key. If
+// the new speaker did not find the others, it would announce as if it were alone.
 func TestASpeakerThatStartsWithTheNewKeyFindsTheOthers(t *testing.T) {
 	t.Parallel()
 	l := &lan{net: 24, nodes: 3}

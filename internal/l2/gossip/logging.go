@@ -8,8 +8,9 @@ import (
 	"github.com/go-kit/log/level"
 )
 
-// newLogAdapter returns the logger for memberlist. Warnings and errors are logged at level "info", because most of them are
-// about other nodes that do not answer. All other lines are logged at level "debug".
+// newLogAdapter returns the logger for memberlist. Warnings and errors are logged at level "info",
+// because most of them are about other nodes that do not answer. All other lines are logged at
+// level "debug".
 func newLogAdapter(logger kitlog.Logger) *stdlog.Logger {
 	return stdlog.New(adapter{logger}, "", 0)
 }

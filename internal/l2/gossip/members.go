@@ -37,8 +37,9 @@ type Members struct {
 	running sync.WaitGroup
 }
 
-// New checks the configuration and returns a member that is not started yet. The function discover lists the addresses of the speakers' pods,
-// with or without a port. That function may wait for the API server, and is called from one goroutine.
+// New checks the configuration and returns a member that is not started yet. The function discover
+// lists the addresses of the speakers' pods, with or without a port. That function may wait for the
+// API server, and is called from one goroutine.
 func New(logger log.Logger, cfg Config, discover func(context.Context) ([]string, error)) (*Members, error) {
 	mc, err := cfg.memberlistConfig()
 	if err != nil {
@@ -76,7 +77,8 @@ func (m *Members) Rejoin() { m.rejoin.Notify() }
 // leaveTimeout limits the wait until the ring learns that this member has changed or left.
 const leaveTimeout = time.Second
 
-// Start joins the ring, and leaves it when ctx ends. When Start returns, the others know that this member has left.
+// Start joins the ring, and leaves it when ctx ends. When Start returns, the others know that this
+// member has left.
 func (m *Members) Start(ctx context.Context, h Handler) error {
 	m.handler = h
 	if err := m.transport.open(); err != nil {
@@ -97,7 +99,8 @@ func (m *Members) Start(ctx context.Context, h Handler) error {
 	return nil
 }
 
-// publishRetry is the pause before the next attempt if an update of the metadata did not reach the ring.
+// publishRetry is the pause before the next attempt if an update of the metadata did not reach the
+// ring.
 const publishRetry = 100 * time.Millisecond
 
 // publishMetadata sends this member's metadata to the others after each change, until ctx ends.

@@ -20,7 +20,8 @@ const testPort = 27946
 // patience is the timeout for steps that normally take much less time.
 const patience = 2 * time.Minute
 
-// slowGossip declares a member dead only after several seconds. With the usual timing, working members would be declared dead on a busy machine.
+// slowGossip declares a member dead only after several seconds. With the usual timing, working
+// members would be declared dead on a busy machine.
 const slowGossip = `{"ProbeInterval": "500ms", "ProbeTimeout": "300ms", "SuspicionMult": 12, "SuspicionMaxTimeoutMult": 1, "AwarenessMaxMultiplier": 2,
 	"GossipInterval": "50ms", "GossipNodes": 3, "GossipToTheDeadTime": "30s", "PushPullInterval": "5s", "TCPTimeout": "10s", "IndirectChecks": 3,
 	"RetransmitMult": 4, "HandoffQueueDepth": 1024, "UDPBufferSize": 1400, "QueueCheckInterval": "30s"}`
@@ -199,7 +200,8 @@ level=info msg="memberlist says" text="Push/Pull with node-a failed"
 	}
 }
 
-// A speaker of MetalLB publishes no metadata. In this test, that speaker fails without sending a leave message.
+// A speaker of MetalLB publishes no metadata. In this test, that speaker fails without sending a
+// leave message.
 func TestTheFailureOfAMemberWithoutMetadataIsNoticed(t *testing.T) {
 	t.Parallel()
 	l := &lan{net: 4, nodes: 2}

@@ -6,8 +6,8 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// The methods in this file reach a member even if gossip does not list it. They do nothing before Start has opened the sockets. Speakers of
-// MetalLB ignore all messages.
+// The methods in this file reach a member even if gossip does not list it. They do nothing before
+// Start has opened the sockets. Speakers of MetalLB ignore all messages.
 
 // Send sends a short message over UDP. It does not block.
 func (m *Members) Send(to Member, message []byte) {

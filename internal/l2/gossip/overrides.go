@@ -64,9 +64,10 @@ type numbers struct {
 	UDPBufferSize int
 }
 
-// ParseOverrides parses a memberlist configuration file: a JSON object that replaces all timing settings in
-// memberlist's LAN defaults. Durations are required. A missing number counts as 0, and a missing boolean as false.
-// The exceptions are GossipVerifyIncoming and GossipVerifyOutgoing: they default to true, which enforces encryption.
+// ParseOverrides parses a memberlist configuration file: a JSON object that replaces all timing
+// settings in memberlist's LAN defaults. Durations are required. A missing number counts as 0, and
+// a missing boolean as false. The exceptions are GossipVerifyIncoming and GossipVerifyOutgoing:
+// they default to true, which enforces encryption.
 func ParseOverrides(file []byte) (*memberlist.Config, error) {
 	var o overrides
 	if err := json.Unmarshal(file, &o); err != nil {

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// Obstacle is a reason why this speaker cannot reach another speaker. Membership needs UDP to check that the other
-// speaker is alive, and TCP to join its ring.
+// Obstacle is a reason why this speaker cannot reach another speaker. Membership needs UDP to check
+// that the other speaker is alive, and TCP to join its ring.
 type Obstacle string
 
 // The obstacles.
@@ -24,7 +24,8 @@ const (
 type Reach struct {
 	// Speakers is the number of speakers in the last discovery, including this speaker.
 	Speakers int
-	// Unreachable lists the speakers that have been unreachable for at least a minute, sorted by address.
+	// Unreachable lists the speakers that have been unreachable for at least a minute, sorted by
+	// address.
 	Unreachable []Unreachable
 }
 
@@ -32,7 +33,8 @@ type Reach struct {
 type Unreachable struct {
 	// Addr is the address and port on which that speaker should listen.
 	Addr netip.AddrPort
-	// Obstacles are sorted. If the list has OtherKey, it has no other obstacle: a speaker with a different key cannot answer at all.
+	// Obstacles are sorted. If the list has OtherKey, it has no other obstacle: a speaker with a
+	// different key cannot answer at all.
 	Obstacles []Obstacle
 }
 
@@ -73,7 +75,8 @@ type failure struct {
 
 func newPaths() *paths { return &paths{failures: map[path]failure{}} }
 
-// record notes an attempt to reach a speaker. It returns how many attempts have failed since the last success.
+// record notes an attempt to reach a speaker. It returns how many attempts have failed since the
+// last success.
 func (p *paths) record(to netip.AddrPort, o Obstacle, reached bool) (failed int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -90,7 +93,8 @@ func (p *paths) record(to netip.AddrPort, o Obstacle, reached bool) (failed int)
 	return f.attempts
 }
 
-// recordKey notes whether a message could be decrypted. Any host can send messages, so recordKey counts only messages from unreachable speakers.
+// recordKey notes whether a message could be decrypted. Any host can send messages, so recordKey
+// counts only messages from unreachable speakers.
 func (p *paths) recordKey(from netip.AddrPort, decrypted bool) {
 	if p.failing(from) {
 		p.record(from, OtherKey, decrypted)

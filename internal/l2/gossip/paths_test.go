@@ -43,7 +43,8 @@ func (l *lan) three(t *testing.T) (m1, m2, m3 *Members) {
 	return m1, m2, m3
 }
 
-// The members keep searching for missing speakers. The search must not bring node 3 back into the ring: without UDP, node 3 would fail again.
+// The members keep searching for missing speakers. The search must not bring node 3 back into the
+// ring: without UDP, node 3 would fail again.
 func TestASpeakerThatReceivesNoUDPStaysOutOfTheRing(t *testing.T) {
 	t.Parallel()
 	m1, m2, m3 := (&lan{net: 40}).three(t)

@@ -17,8 +17,8 @@ const testPause = 10 * time.Second
 
 var errUnreachable = errors.New("TCP or UDP does not reach the speaker; both are required")
 
-// join joins the ring of a speaker, but only if both TCP and UDP reach that speaker. If only one protocol worked, the speaker would join, fail the
-// next probes, and join again, without end.
+// join joins the ring of a speaker, but only if both TCP and UDP reach that speaker. If only one
+// protocol worked, the speaker would join, fail the next probes, and join again, without end.
 func (t *transport) join(ctx context.Context, list *memberlist.Memberlist, speaker netip.AddrPort) error {
 	works := t.testPath(ctx, list, speaker)
 	if !works {
@@ -28,7 +28,8 @@ func (t *transport) join(ctx context.Context, list *memberlist.Memberlist, speak
 	return err
 }
 
-// testPath contacts a speaker over TCP and UDP, and records the results. The path works if the speaker answers over both.
+// testPath contacts a speaker over TCP and UDP, and records the results. The path works if the
+// speaker answers over both.
 func (t *transport) testPath(ctx context.Context, list *memberlist.Memberlist, speaker netip.AddrPort) (works bool) {
 	t.forget(speaker.Addr())
 	ctx, cancel := context.WithTimeout(ctx, t.config.TCPTimeout)
@@ -58,8 +59,9 @@ func (t *transport) ping(ctx context.Context, list *memberlist.Memberlist, speak
 	}
 }
 
-// testPaths regularly tests the members that could not be reached over TCP or UDP, until ctx ends. Without these tests, a failure could stay
-// recorded for a long time, because memberlist may rarely contact that member.
+// testPaths regularly tests the members that could not be reached over TCP or UDP, until ctx ends.
+// Without these tests, a failure could stay recorded for a long time, because memberlist may rarely
+// contact that member.
 func (t *transport) testPaths(ctx context.Context, list *memberlist.Memberlist, alive func() []Member) {
 	for wake.Pause(ctx, testPause) {
 		for _, member := range alive() {

@@ -27,22 +27,26 @@ type Member struct {
 	Metadata []byte
 }
 
-// Handler receives what happens to the other members. Its methods are called from several goroutines. They must not block or call Members.
+// Handler receives what happens to the other members. Its methods are called from several
+// goroutines. They must not block or call Members.
 type Handler interface {
 	// Found is called when a member has joined, or has changed its metadata or address.
 	Found(Member)
-	// Lost is called when a member has left or failed. A failed member has been silent for about the given time.
+	// Lost is called when a member has left or failed. A failed member has been silent for about
+	// the given time.
 	Lost(name string, silent time.Duration)
-	// Closed is called when the speaker of a member has closed a connection that it keeps open as long as it runs.
+	// Closed is called when the speaker of a member has closed a connection that it keeps open as
+	// long as it runs.
 	Closed(name string)
 	// Received is called with a message. The slice is valid only during the call.
 	Received(message []byte)
-	// FirstSearchEnded is called once, when the first search for the other speakers has ended. The search ends even if some speakers do not answer.
+	// FirstSearchEnded is called once, when the first search for the other speakers has ended. The
+	// search ends even if some speakers do not answer.
 	FirstSearchEnded()
 }
 
-// ring lists the members, and is the delegate of memberlist. Memberlist holds its own locks while it calls the delegate, so no method may block or
-// call memberlist.
+// ring lists the members, and is the delegate of memberlist. Memberlist holds its own locks while
+// it calls the delegate, so no method may block or call memberlist.
 type ring struct {
 	// logger gets a line when a member joins, changes or goes.
 	logger log.Logger
@@ -85,7 +89,8 @@ func (r *ring) changed() {
 	}
 }
 
-// Alive returns the members that are alive, sorted by name. After Start has opened the sockets, the list includes this member.
+// Alive returns the members that are alive, sorted by name. After Start has opened the sockets, the
+// list includes this member.
 func (r *ring) Alive() []Member {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -113,13 +118,15 @@ func (r *ring) update(n *memberlist.Node, what string) {
 	level.Info(r.logger).Log("msg", what, "member", m.Name, "addr", m.Addr)
 }
 
-// NotifyLeave is called when a member has left or failed. n is the local member only if this speaker is stopping.
+// NotifyLeave is called when a member has left or failed. n is the local member only if this
+// speaker is stopping.
 func (r *ring) NotifyLeave(n *memberlist.Node) {
 	if n.Name == r.config.Name {
 		return
 	}
 	r.mu.Lock()
-	// Gossip needs at most two probe intervals until a probe has failed, plus the time that it gives a suspect member to answer.
+	// Gossip needs at most two probe intervals until a probe has failed, plus the time that it
+	// gives a suspect member to answer.
 	suspicion := float64(r.config.SuspicionMult) * max(1, math.Log10(float64(len(r.members))))
 	delete(r.members, n.Name)
 	r.changed()
@@ -139,11 +146,13 @@ func (r *ring) NotifyPingComplete(n *memberlist.Node, _ time.Duration, _ []byte)
 	r.paths.record(addrOf(n), UDP, true)
 }
 
-// silentAfter is a number of unanswered UDP probes. After that many, answers over TCP no longer keep a member alive.
+// silentAfter is a number of unanswered UDP probes. After that many, answers over TCP no longer
+// keep a member alive.
 const silentAfter = 3
 
-// isSilent is called when a member did not answer a probe over UDP. If the result is true, memberlist skips the fallback probe over TCP.
-// TCP alone must not keep a member alive: without UDP, the member does not learn that others suspect it, and cannot refute the suspicion.
+// isSilent is called when a member did not answer a probe over UDP. If the result is true,
+// memberlist skips the fallback probe over TCP. TCP alone must not keep a member alive: without
+// UDP, the member does not learn that others suspect it, and cannot refute the suspicion.
 func (r *ring) isSilent(member string) bool {
 	r.mu.Lock()
 	addr := r.members[member].Addr

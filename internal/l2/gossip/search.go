@@ -14,25 +14,30 @@ import (
 )
 
 const (
-	// The addresses of the speakers are listed repeatedly. The pause between two discoveries starts at about firstDiscovery, and doubles until
-	// it reaches lastDiscovery. The first pauses are short, because speakers that start together may be missing from each other's first list.
-	// The pauses are random, to spread the load on the API server: in a large cluster, each list is long.
+	// The addresses of the speakers are listed repeatedly. The pause between two discoveries starts
+	// at about firstDiscovery, and doubles until it reaches lastDiscovery. The first pauses are
+	// short, because speakers that start together may be missing from each other's first list. The
+	// pauses are random, to spread the load on the API server: in a large cluster, each list is long.
 	firstDiscovery = 4 * time.Second
 	lastDiscovery  = time.Minute
-	// Once the pause has reached lastDiscovery, discoveries are skipped while the ring does not change. There is none while all listed
-	// speakers are reachable members. Otherwise, the time between two discoveries doubles up to steadyDiscovery.
-	// Short pauses would make the load on the API server grow with the square of the number of nodes.
-	// Long pauses do not delay a new speaker, because that speaker contacts the others itself.
+	// Once the pause has reached lastDiscovery, discoveries are skipped while the ring does not
+	// change. There is none while all listed speakers are reachable members. Otherwise, the time
+	// between two discoveries doubles up to steadyDiscovery. Short pauses would make the load on
+	// the API server grow with the square of the number of nodes. Long pauses do not delay a new
+	// speaker, because that speaker contacts the others itself.
 	steadyDiscovery = time.Hour
 	// discoverTimeout bounds how long the API server may take to list the speakers.
 	discoverTimeout = 2 * time.Second
-	// maxUnlisted limits the retries of a new speaker that cannot list the other speakers. After the last retry, the speaker announces anyway.
+	// maxUnlisted limits the retries of a new speaker that cannot list the other speakers. After
+	// the last retry, the speaker announces anyway.
 	maxUnlisted = 3
-	// While speakers are missing, the search is repeated after firstRetry, and then with growing pauses up to lastRetry. The search
-	// also heals a ring that was split: memberlist itself does not look for members that it considers dead.
+	// While speakers are missing, the search is repeated after firstRetry, and then with growing
+	// pauses up to lastRetry. The search also heals a ring that was split: memberlist itself does
+	// not look for members that it considers dead.
 	firstRetry = time.Second
 	lastRetry  = 5 * time.Second
-	// joinAtOnce is the number of missing speakers that are contacted in parallel. One answer is enough: it lists the other members.
+	// joinAtOnce is the number of missing speakers that are contacted in parallel. One answer is
+	// enough: it lists the other members.
 	joinAtOnce = 5
 	// settleTimeout limits the wait for a contacted speaker to appear as alive. If two members consider
 	// each other dead, each must first refute the report of its own death by gossip.
@@ -87,8 +92,8 @@ func (s *search) run(ctx context.Context) {
 	}
 }
 
-// join contacts missing speakers. It returns false if it was interrupted, because ctx ended or because this node
-// reconnected to a network and the search has to start again.
+// join contacts missing speakers. It returns false if it was interrupted, because ctx ended or
+// because this node reconnected to a network and the search has to start again.
 func (s *search) join(ctx context.Context) bool {
 	if s.nextDiscovery.IsZero() { // after a disconnection, the API server may need seconds to answer, so try the known speakers first
 		s.contact(ctx)
@@ -113,8 +118,8 @@ func (s *search) join(ctx context.Context) bool {
 	return true
 }
 
-// contact starts to join some of the missing speakers. The returned channel gets one result per contacted speaker.
-// The capacity of the channel is the number of contacted speakers.
+// contact starts to join some of the missing speakers. The returned channel gets one result per
+// contacted speaker. The capacity of the channel is the number of contacted speakers.
 func (s *search) contact(ctx context.Context) <-chan error {
 	missing := s.missing()
 	rand.Shuffle(len(missing), func(i, j int) { missing[i], missing[j] = missing[j], missing[i] })
@@ -181,15 +186,16 @@ func (s *search) observeRing() {
 	}
 }
 
-// steady reports whether listing the speakers again would probably give the same result. Call observeRing first.
+// steady reports whether listing the speakers again would probably give the same result. Call
+// observeRing first.
 func (s *search) steady() bool {
 	rejoining := s.nextDiscovery.IsZero()
 	whole := s.seen == ringState{alive: len(s.known)}
 	return !rejoining && s.discoveryPause == lastDiscovery && (whole || time.Since(s.lastSuccess) < s.steadyPause)
 }
 
-// rediscover lists the addresses of all speakers, if a discovery is due. If the list cannot be read, rediscover
-// keeps the known addresses.
+// rediscover lists the addresses of all speakers, if a discovery is due. If the list cannot be
+// read, rediscover keeps the known addresses.
 func (s *search) rediscover(ctx context.Context) {
 	if time.Now().Before(s.nextDiscovery) {
 		return
@@ -235,8 +241,8 @@ func (s *search) missing() []netip.AddrPort {
 	return slices.DeleteFunc(slices.Clone(s.known), func(addr netip.AddrPort) bool { return alive[addr] })
 }
 
-// parseAddresses returns the addresses that can be parsed, and an error for the invalid addresses. It skips
-// pods without an address.
+// parseAddresses returns the addresses that can be parsed, and an error for the invalid addresses.
+// It skips pods without an address.
 func parseAddresses(texts []string, port int) ([]netip.AddrPort, error) {
 	var out []netip.AddrPort
 	var errs []error

@@ -22,8 +22,8 @@ func TestAMemberJoinsEvenIfNoOtherMemberAnswers(t *testing.T) {
 	waitJoined(t, m)
 }
 
-// A ring that was split heals by itself: a member searches for lost members. In this test, the other member
-// does not search.
+// A ring that was split heals by itself: a member searches for lost members. In this test, the
+// other member does not search.
 func TestALostMemberIsLookedFor(t *testing.T) {
 	t.Parallel()
 	l := &lan{net: 9, nodes: 2}
@@ -112,7 +112,8 @@ func TestSpeakersAreListedAgainWithGrowingPauses(t *testing.T) {
 	})
 }
 
-// Each speaker lists the pods of all speakers. With frequent lists, the load on the API server would grow with the square of the number of nodes.
+// Each speaker lists the pods of all speakers. With frequent lists, the load on the API server
+// would grow with the square of the number of nodes.
 func TestSpeakersAreSeldomListedWhileTheRingStaysTheSame(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		lists := 0

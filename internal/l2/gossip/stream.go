@@ -13,19 +13,25 @@ import (
 )
 
 const (
-	// encryptedMessage is the type of memberlist's encrypted messages. The next four bytes hold the size of the rest.
+	// encryptedMessage is the type of memberlist's encrypted messages. The next four bytes hold the
+	// size of the rest.
 	encryptedMessage = 10
-	// holdMessage is the type of a message that only keeps the connection open. Memberlist has no such type.
+	// holdMessage is the type of a message that only keeps the connection open. Memberlist has no
+	// such type.
 	holdMessage = 200
-	// maxMessage limits the bytes that are buffered before the sender is authenticated. The states of 5,000 members take about 1 MiB.
+	// maxMessage limits the bytes that are buffered before the sender is authenticated. The states
+	// of 5,000 members take about 1 MiB.
 	maxMessage = 4 << 20
-	// maxIncoming limits the connections from all hosts that are not members. maxFromOne limits the connections from one of these hosts.
-	// Low limits are enough: a connection lasts milliseconds, and a speaker whose connection is refused tries again.
+	// maxIncoming limits the connections from all hosts that are not members. maxFromOne limits the
+	// connections from one of these hosts. Low limits are enough: a connection lasts milliseconds,
+	// and a speaker whose connection is refused tries again.
 	maxIncoming, maxFromOne = 16, 4
-	// maxFromMembers and maxFromMember are the corresponding limits for the addresses of members. These addresses need limits too,
-	// because any pod on a member's node may connect from the node's address.
+	// maxFromMembers and maxFromMember are the corresponding limits for the addresses of members.
+	// These addresses need limits too, because any pod on a member's node may connect from the
+	// node's address.
 	maxFromMembers, maxFromMember = 64, 8
-	// maxHeld limits the incoming connections that guards keep open. There is one per guard, and a few more while members join or leave.
+	// maxHeld limits the incoming connections that guards keep open. There is one per guard, and a
+	// few more while members join or leave.
 	maxHeld = 16
 )
 
@@ -78,7 +84,8 @@ func (s *stream) Read(b []byte) (int, error) {
 	return s.message.Read(b)
 }
 
-// receive reads the message of the other side. If this side encrypts its reply, it uses the key that decrypted the received message.
+// receive reads the message of the other side. If this side encrypts its reply, it uses the key
+// that decrypted the received message.
 func (s *stream) receive() error {
 	var header [5]byte
 	if _, err := io.ReadFull(s.Conn, header[:1]); err != nil {
@@ -149,7 +156,8 @@ func newConnLimit(all, one int) *connLimit {
 	return &connLimit{maxAll: all, maxOne: one, open: map[netip.Addr]int{}}
 }
 
-// acquire counts a connection and returns a function that releases it. ok is false if too many connections are open.
+// acquire counts a connection and returns a function that releases it. ok is false if too many
+// connections are open.
 func (l *connLimit) acquire(from netip.Addr) (release func(), ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

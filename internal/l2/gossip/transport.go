@@ -21,14 +21,17 @@ import (
 const (
 	// maxPacket is the size of the largest UDP packet.
 	maxPacket = 1 << 16
-	// receiveBuffer is the size of the socket buffer, which holds the packets that arrive while the process gets no CPU time.
+	// receiveBuffer is the size of the socket buffer, which holds the packets that arrive while the
+	// process gets no CPU time.
 	receiveBuffer = 2 << 20
-	// acceptRetry is the pause after a connection could not be accepted, for example because too many files are open.
+	// acceptRetry is the pause after a connection could not be accepted, for example because too
+	// many files are open.
 	acceptRetry = 100 * time.Millisecond
 )
 
-// transport sends and receives for memberlist. The transport does the encryption, because memberlist cannot use a different key for each member.
-// Messages that are not from a member never reach memberlist.
+// transport sends and receives for memberlist. The transport does the encryption, because
+// memberlist cannot use a different key for each member. Messages that are not from a member never
+// reach memberlist.
 type transport struct {
 	// keyring encrypts and decrypts all messages.
 	*keyring
@@ -140,7 +143,8 @@ func (t *transport) readPackets() {
 	}
 }
 
-// openPacket returns the message in a packet. Plain text is accepted if gossip is not encrypted, or if GossipVerifyIncoming is false.
+// openPacket returns the message in a packet. Plain text is accepted if gossip is not encrypted, or
+// if GossipVerifyIncoming is false.
 func (t *transport) openPacket(from netip.AddrPort, packet []byte) ([]byte, error) {
 	if !t.encrypted() {
 		return bytes.Clone(packet), nil
@@ -242,7 +246,8 @@ func (t *transport) acceptStreams() {
 	}
 }
 
-// receiveStream passes a connection to memberlist as soon as the first message has arrived and can be decrypted.
+// receiveStream passes a connection to memberlist as soon as the first message has arrived and can
+// be decrypted.
 func (t *transport) receiveStream(s *stream) {
 	defer context.AfterFunc(t.closed, func() { _ = s.Conn.Close() })()
 	err := s.SetDeadline(time.Now().Add(t.config.TCPTimeout))

@@ -120,7 +120,8 @@ func TestWhatIsNotFromAMemberIsRefused(t *testing.T) {
 	}
 }
 
-// Memberlist's own transport allocates 64 KiB for each packet. With that transport, garbage collection takes a third of an idle speaker's CPU time.
+// Memberlist's own transport allocates 64 KiB for each packet. With that transport, garbage
+// collection takes a third of an idle speaker's CPU time.
 func TestAPacketAllocatesLittleMemory(t *testing.T) {
 	const packets, limit = 1000, 2 << 10
 	tr, _ := opened(t, &lan{net: 33})

@@ -7,11 +7,13 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// A silent speaker says little about its node: it may only lack CPU time. So its node keeps its clients, as during a restart. But if kube-proxy
-// hangs, too, then all programs of the node probably do.
+// A silent speaker says little about its node: it may only lack CPU time. So its node keeps its
+// clients, as during a restart. But if kube-proxy hangs, too, then all programs of the node
+// probably do.
 
 const (
-	// ProxyTimeout is how long kube-proxy may take to answer a question. It is also the time between two questions.
+	// ProxyTimeout is how long kube-proxy may take to answer a question. It is also the time
+	// between two questions.
 	ProxyTimeout = time.Second
 	// freezeTime is how long after its first missing answer kube-proxy has to go on hanging.
 	freezeTime = 3 * time.Second
@@ -27,7 +29,8 @@ type freeze struct {
 	hangsSince liveness.Time
 }
 
-// updateFreeze reports whether the programs of another node hang. It asks its kube-proxy while its speaker is silent.
+// updateFreeze reports whether the programs of another node hang. It asks its kube-proxy while its
+// speaker is silent.
 func (g *Grader) updateFreeze(n *liveness.Node) (frozen bool) {
 	if g.withoutProxies {
 		return n.Hangs
@@ -49,7 +52,8 @@ func (g *Grader) updateFreeze(n *liveness.Node) (frozen bool) {
 	return f.frozen
 }
 
-// ProxyAnswered records whether the kube-proxy of a node hangs. It reports whether the node begins to count as frozen.
+// ProxyAnswered records whether the kube-proxy of a node hangs. It reports whether the node begins
+// to count as frozen.
 func (g *Grader) ProxyAnswered(now liveness.Time, node lb.NodeName, hangs bool) (freezes bool) {
 	f, asked := g.freezes[node]
 	if !asked {

@@ -1,5 +1,6 @@
-// Package grading follows how fit the nodes are. It takes a [liveness.View], and gives package fitness what that needs to compare the nodes, for
-// BGP and for layer 2. It has no goroutines, locks, clocks or sockets.
+// Package grading follows how fit the nodes are. It takes a [liveness.View], and gives package
+// fitness what that needs to compare the nodes, for BGP and for layer 2. It has no goroutines,
+// locks, clocks or sockets.
 //
 //	grades.go  What is known about each node?
 //	signs.go   What does this speaker say about its own node?
@@ -20,8 +21,8 @@ import (
 
 // Grades is what is known about the fitness of the nodes.
 type Grades struct {
-	// Nodes has this node, and the other nodes that forward packets. Without gossip, it has all Nodes, but only the signs of this one.
-	// It is replaced as a whole, so readers may keep it.
+	// Nodes has this node, and the other nodes that forward packets. Without gossip, it has all
+	// Nodes, but only the signs of this one. It is replaced as a whole, so readers may keep it.
 	Nodes fitness.Nodes
 	// Gossips means that gossip is on, so the signs of the other nodes are known.
 	Gossips bool
@@ -72,7 +73,8 @@ type Grader struct {
 	spare fitness.Nodes
 }
 
-// New returns a Grader. On nodes without kube-proxy, a speaker that hangs is enough for its node to count as frozen.
+// New returns a Grader. On nodes without kube-proxy, a speaker that hangs is enough for its node to
+// count as frozen.
 func New(withoutProxies bool) *Grader {
 	return &Grader{
 		withoutProxies: withoutProxies, spare: fitness.Nodes{},

@@ -8,7 +8,8 @@ import (
 	"github.com/herald-lb/herald/internal/l2/liveness"
 )
 
-// firstResultTime is how long a new speaker keeps a bad sign of its predecessor without a result of its own. The check may have been turned off.
+// firstResultTime is how long a new speaker keeps a bad sign of its predecessor without a result of
+// its own. The check may have been turned off.
 const firstResultTime = 30 * time.Second
 
 // ownSigns holds the signs of this node.
@@ -34,7 +35,8 @@ func (g *Grader) Checked() fitness.Signs { return g.own.checked }
 // Reported returns the last result of OwnSigns.
 func (g *Grader) Reported() fitness.Signs { return g.own.reported }
 
-// SignsToInherit returns the signs that the new speaker of a node has to inherit from its predecessor, or "".
+// SignsToInherit returns the signs that the new speaker of a node has to inherit from its
+// predecessor, or "".
 func SignsToInherit(n *liveness.Node) string {
 	signs := SignsOf(n.Signs)
 	if !n.FormerSigns || !(fitness.Node{Signs: signs}).IsSuspect() {
@@ -43,7 +45,8 @@ func SignsToInherit(n *liveness.Node) string {
 	return TextOf(signs)
 }
 
-// Inherit takes the signs of the previous speaker of this node, so that a restart does not improve the node's grade.
+// Inherit takes the signs of the previous speaker of this node, so that a restart does not improve
+// the node's grade.
 func (g *Grader) Inherit(now liveness.Time, former string) {
 	signs := SignsOf(former)
 	for _, check := range heritable {
@@ -60,8 +63,9 @@ var heritable = [...]func(*fitness.Signs) *fitness.Evidence{
 	func(s *fitness.Signs) *fitness.Evidence { return &s.PodNetwork.IPv6 },
 }
 
-// worse returns the evidence that counts more against a node. Speakers may remember different signs. If the last one counted, each of their
-// States would change this speaker's report, which asks for further States.
+// worse returns the evidence that counts more against a node. Speakers may remember different
+// signs. If the last one counted, each of their States would change this speaker's report, which
+// asks for further States.
 func worse(a, b fitness.Evidence) fitness.Evidence {
 	if a == fitness.Failed || !b.IsBad() {
 		return a
@@ -69,7 +73,8 @@ func worse(a, b fitness.Evidence) fitness.Evidence {
 	return b
 }
 
-// OwnSigns decides what this speaker says about its node. While it catches up, it goes on saying the same about the API server.
+// OwnSigns decides what this speaker says about its node. While it catches up, it goes on saying
+// the same about the API server.
 func (g *Grader) OwnSigns(now liveness.Time, others []*liveness.Node, catchesUp bool) fitness.Signs {
 	own := &g.own
 	before := own.reported
@@ -88,8 +93,8 @@ func (g *Grader) OwnSigns(now liveness.Time, others []*liveness.Node, catchesUp 
 	return own.reported
 }
 
-// stillCounts reports whether the inherited evidence of a check is the best that there is. If the check works nowhere, the cluster may have changed
-// so that it cannot work.
+// stillCounts reports whether the inherited evidence of a check is the best that there is. If the
+// check works nowhere, the cluster may have changed so that it cannot work.
 func (own *ownSigns) stillCounts(now liveness.Time, others []*liveness.Node, check func(*fitness.Signs) *fitness.Evidence) bool {
 	checked := *check(&own.checked)
 	awaitsResult := checked == fitness.Unchecked && now < own.inheritedAt+firstResultTime

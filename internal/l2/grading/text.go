@@ -19,7 +19,8 @@ var allEvidence = [...]fitness.Evidence{
 }
 
 // The positions of the letters. Speakers of 6f22d6bf send and read only the first six. Only the
-// later ones can be HasPodRoutes or LacksPodRoutes. Nobody reads the third, but it has to keep its place.
+// later ones can be HasPodRoutes or LacksPodRoutes. Nobody reads the third, but it has to keep its
+// place.
 const (
 	proxyLetter = iota
 	apiLetter

@@ -73,7 +73,8 @@ type world struct {
 	underWay [maxNodes][maxNodes][]*ClaimSet
 	// cached has a bit for each node whose MAC address some client has. Clients ask all the time.
 	cached uint8
-	// moves and faults count what has happened. "drained" means that a drain time has passed since then.
+	// moves and faults count what has happened. "drained" means that a drain time has passed since
+	// then.
 	moves, faults int
 	drained       bool
 	// broke means that the last step has taken clients from a node that served them.

@@ -307,7 +307,8 @@ type search struct {
 	path   []step
 }
 
-// visit returns the first violation in a state or behind it, or "". It leaves the way there in search.path.
+// visit returns the first violation in a state or behind it, or "". It leaves the way there in
+// search.path.
 func (s *search) visit(w *world) string {
 	if w.broke && w.faults == 0 && !w.drained {
 		return "a planned move breaks a connection"

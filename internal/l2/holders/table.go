@@ -13,7 +13,8 @@ import (
 // failover. The delay grows with the number of claims.
 const sendDelay, sendDelayPerAddress = 200 * time.Millisecond, 100 * time.Microsecond
 
-// Table holds what one speaker knows about the holders of all addresses. It is not safe for concurrent use.
+// Table holds what one speaker knows about the holders of all addresses. It is not safe for
+// concurrent use.
 type Table struct {
 	// self is the name of this node.
 	self lb.NodeName
@@ -103,7 +104,8 @@ func (t *Table) HasHolder(addr netip.Addr) bool {
 	return a != nil && slices.ContainsFunc(a.entries, func(e entry) bool { return max(e.hold, e.claim.Hold) >= Certain })
 }
 
-// Owners yields the addresses of all Services in any order, each with the node that answers for it, or "".
+// Owners yields the addresses of all Services in any order, each with the node that answers for it,
+// or "".
 func (t *Table) Owners() iter.Seq2[netip.Addr, lb.NodeName] {
 	return func(yield func(netip.Addr, lb.NodeName) bool) {
 		for addr, a := range t.all {
@@ -215,7 +217,8 @@ func (t *Table) tellSoon(now Time) {
 	}
 }
 
-// MustSend reports whether all other speakers have to get a ClaimSet now. It does so once for each change.
+// MustSend reports whether all other speakers have to get a ClaimSet now. It does so once for each
+// change.
 func (t *Table) MustSend(now Time) bool {
 	if now < t.sendAt {
 		return false

@@ -25,7 +25,8 @@ type Actions struct {
 	Reconnected bool
 	// Rejoin asks gossip to look for missing speakers now.
 	Rejoin bool
-	// Nodes replaces the addresses of the other nodes, unless it is nil. It asks for the event [Neighbors].
+	// Nodes replaces the addresses of the other nodes, unless it is nil. It asks for the event
+	// [Neighbors].
 	Nodes []NodeAddress
 
 	// Notes are the lines that this step adds to the log.

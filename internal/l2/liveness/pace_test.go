@@ -27,7 +27,8 @@ func TestPingsAtRestFollowTheNeed(t *testing.T) {
 		need      Demand
 		tolerance time.Duration
 		tolerant  []lb.NodeName
-		// toB and toC are the pings in a second. Node a is the first watcher of b, and the second one of c.
+		// toB and toC are the pings in a second. Node a is the first watcher of b, and the second
+		// one of c.
 		toB, toC int
 	}{
 		"c owns an address":       {need: ownedByC, toB: 20, toC: 20},

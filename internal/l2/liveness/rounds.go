@@ -29,8 +29,9 @@ const (
 	// a host while nodes reply.
 	slowInterval = 100 * time.Millisecond
 	hostInterval = 5 * time.Second
-	// debounceTime is the shortest silence that counts as a failure where short gaps are normal or unclear:
-	// in a network of two nodes, across a router, and on a bond, which needs 100 ms to replace a port.
+	// debounceTime is the shortest silence that counts as a failure where short gaps are normal or
+	// unclear: in a network of two nodes, across a router, and on a bond, which needs 100 ms to
+	// replace a port.
 	debounceTime = 240 * time.Millisecond
 	// tunnelDelay is how long a VPN daemon on a busy node may delay all replies. It is well below
 	// debounceTime, so that a local failure of the tunnel shows before other nodes are blamed.
@@ -94,8 +95,9 @@ type pingState struct {
 	// refutedAt is when the path was last refuted. It does not fail within dampedTolerance of that,
 	// unless a new suspicion comes.
 	refutedAt Time
-	// suspicionSkipped means that no suspicion was raised for this path, because the gossip path to its node
-	// was refuted. When that ends, one more lost ping must not fail this path: its node may work.
+	// suspicionSkipped means that no suspicion was raised for this path, because the gossip path to
+	// its node was refuted. When that ends, one more lost ping must not fail this path: its node
+	// may work.
 	suspicionSkipped bool
 	// reliability decides whether a failure of the path may be reported to the controller.
 	reliability

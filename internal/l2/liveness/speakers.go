@@ -120,7 +120,8 @@ func (t *Tracker) alive(n *node) bool {
 	return t.inGossip(n) && !n.leaving && n.stoppedAt == 0
 }
 
-// inGossip reports whether gossip lists the speaker of a node, or may only have failed to find it so far.
+// inGossip reports whether gossip lists the speaker of a node, or may only have failed to find it
+// so far.
 func (t *Tracker) inGossip(n *node) bool { return n.member || t.now < n.graceUntil }
 
 func (n *node) isMetalLB() bool { return n.meta.Incarnation == 0 }

@@ -117,7 +117,8 @@ func (t *Tracker) Begin(now Time) {
 // Handle records an event of the present step.
 func (t *Tracker) Handle(e Event) { e.apply(t) }
 
-// EndEvents has to be called after the last event of a step. It reports whether the View is out of date.
+// EndEvents has to be called after the last event of a step. It reports whether the View is out of
+// date.
 func (t *Tracker) EndEvents() (outdated bool) {
 	t.endRound()
 	return t.changed || t.now >= t.recheck

@@ -111,7 +111,8 @@ func canAdvise(n *liveness.Node) bool { return n.SpeakerUp && grading.API(n) == 
 
 func (m *Machine) isAdviser() bool { return canAdvise(m.nodes.Self) && m.isAmongFirst(canAdvise) }
 
-// isAmongFirst reports whether fewer than maxAdvisers of the selected nodes come before this one by name.
+// isAmongFirst reports whether fewer than maxAdvisers of the selected nodes come before this one by
+// name.
 func (m *Machine) isAmongFirst(selected func(*liveness.Node) bool) bool {
 	earlier := 0
 	for _, n := range m.nodes.Others {

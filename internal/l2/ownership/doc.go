@@ -1,6 +1,7 @@
-// Package ownership decides which addresses a node answers for over layer 2. It has no goroutines, locks,
-// clocks or sockets: [Machine.Step] takes the time and [Event] values, and returns [Actions]. Package
-// driver connects it with the world, and package simulator checks it from the side of the clients.
+// Package ownership decides which addresses a node answers for over layer 2. It has no goroutines,
+// locks, clocks or sockets: [Machine.Step] takes the time and [Event] values, and returns
+// [Actions]. Package driver connects it with the world, and package simulator checks it from the
+// side of the clients.
 //
 // The Machine passes values through parts that each have their own state:
 //

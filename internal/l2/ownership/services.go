@@ -243,7 +243,8 @@ type election struct {
 	proxyPending bool
 }
 
-// electionOf sums up the verdicts of the Services at an address. The result is valid until the next call.
+// electionOf sums up the verdicts of the Services at an address. The result is valid until the next
+// call.
 func (m *Machine) electionOf(a netip.Addr) (e election) {
 	keys := m.services.index.At(a)
 	e.services = m.services.scratch[:0]

@@ -119,7 +119,8 @@ func (m *Machine) servingNodeOf(addr netip.Addr, e election) lb.NodeName {
 	return ""
 }
 
-// mustLeavePod reports whether the clients of a node have to move, because its last local pod terminates.
+// mustLeavePod reports whether the clients of a node have to move, because its last local pod
+// terminates.
 func (m *Machine) mustLeavePod(n *liveness.Node, addr netip.Addr, e election) bool {
 	return !e.proxyPending && !m.missesChanges() && e.podTerminates(n, addr)
 }

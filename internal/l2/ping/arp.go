@@ -27,8 +27,8 @@ type arpSocket struct {
 	fd int
 }
 
-// Probe asks one machine on a link whether it has an IPv4 address. The probe has no sender address, so it changes no cache. It returns an error
-// only if it cannot open its socket.
+// Probe asks one machine on a link whether it has an IPv4 address. The probe has no sender address,
+// so it changes no cache. It returns an error only if it cannot open its socket.
 func (p *Pinger) Probe(to netip.Addr, link int, from, mac net.HardwareAddr) error {
 	if !to.Is4() {
 		return nil

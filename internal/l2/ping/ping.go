@@ -1,8 +1,10 @@
-// Package ping pings other machines. Their kernels answer, even if their processes are busy. The package decides nothing.
+// Package ping pings other machines. Their kernels answer, even if their processes are busy. The
+// package decides nothing.
 //
-// A ping is an ICMP echo request (RFC 792, RFC 4443), or an ARP probe (RFC 5227 section 2.1.1) on a link without any IP address. Replies wait
-// in the sockets until the caller asks for them, so they wake no thread by themselves. The sockets are in blocking mode, because the Go runtime
-// would otherwise poll them.
+// A ping is an ICMP echo request (RFC 792, RFC 4443), or an ARP probe (RFC 5227 section 2.1.1) on a
+// link without any IP address. Replies wait in the sockets until the caller asks for them, so they
+// wake no thread by themselves. The sockets are in blocking mode, because the Go runtime would
+// otherwise poll them.
 package ping
 
 import (
@@ -66,7 +68,8 @@ type echoFamily struct {
 	request icmp.Type
 	// reply is the ICMP type of an echo reply, for the socket's filter.
 	reply uint32
-	// findMessage loads the offset of the ICMP message into register X. An IPv4 socket also receives the IP header.
+	// findMessage loads the offset of the ICMP message into register X. An IPv4 socket also
+	// receives the IP header.
 	findMessage bpf.Instruction
 }
 
@@ -101,7 +104,8 @@ func openEcho(f echoFamily) (echoSocket, error) {
 	return echoSocket{Raw: socket, file: file, ipv4: f.domain == unix.AF_INET, request: request}, nil
 }
 
-// filterOf returns a filter that passes a packet if the checks run to their end, and drops it if they jump one instruction further.
+// filterOf returns a filter that passes a packet if the checks run to their end, and drops it if
+// they jump one instruction further.
 func filterOf(checks ...bpf.Instruction) []bpf.Instruction {
 	return append(checks, bpf.RetConstant{Val: 128}, bpf.RetConstant{})
 }
@@ -153,14 +157,15 @@ func (p *Pinger) use(socket *os.File) {
 	p.used = append(p.used, unix.PollFd{Fd: int32(socket.Fd()), Events: unix.POLLIN})
 }
 
-// Await returns when a reply is queued, or after a time. It bypasses the Go runtime, which runs no other goroutine in this thread's place. So the
-// time has to be very short.
+// Await returns when a reply is queued, or after a time. It bypasses the Go runtime, which runs no
+// other goroutine in this thread's place. So the time has to be very short.
 func (p *Pinger) Await(limit time.Duration) {
 	timeout := unix.NsecToTimespec(int64(limit))
 	_, _, _ = unix.RawSyscall6(unix.SYS_PPOLL, uintptr(unsafe.Pointer(unsafe.SliceData(p.used))), uintptr(len(p.used)), uintptr(unsafe.Pointer(&timeout)), 0, 0, 0)
 }
 
-// Receive passes on the replies that have arrived. The MAC address is nil for echo replies, and valid only during the call.
+// Receive passes on the replies that have arrived. The MAC address is nil for echo replies, and
+// valid only during the call.
 func (p *Pinger) Receive(reply func(from netip.Addr, link int, mac net.HardwareAddr)) {
 	var packet [128]byte
 	for _, s := range p.echo {

@@ -19,21 +19,26 @@ import (
 
 // Config configures an Announcer.
 type Config struct {
-	// Refresh is the interval at which each address is announced again while nothing changes. It varies randomly by up to 25 %. Without a refresh,
-	// switches may forget the port of a MAC address after 5 minutes (IEEE 802.1D-2004 section 7.9.2). Zero turns the refresh off.
+	// Refresh is the interval at which each address is announced again while nothing changes. It
+	// varies randomly by up to 25 %. Without a refresh, switches may forget the port of a MAC
+	// address after 5 minutes (IEEE 802.1D-2004 section 7.9.2). Zero turns the refresh off.
 	Refresh time.Duration
-	// Limit caps the unrequested frames on each link: those of the Announcer, of its Lookout, and pings.
+	// Limit caps the unrequested frames on each link: those of the Announcer, of its Lookout, and
+	// pings.
 	Limit lb.FrameLimit
 	// Segment opens the connections to links. The default is the kernel.
 	Segment Segment
-	// Gained is called for each address that this node gains, after the first gratuitous frame for that address
-	// was sent. Gained is called from several goroutines, and must not block. It may be nil.
+	// Gained is called for each address that this node gains, after the first gratuitous frame for
+	// that address was sent. Gained is called from several goroutines, and must not block. It may
+	// be nil.
 	Gained func(netip.Addr)
-	// Claimed is called when another machine sends a gratuitous frame for an address that this node answers all requests for. The MAC address is the
-	// one that the frame gives out, and is valid only during the call. Claimed is called from several goroutines, and must not block. It may be nil.
+	// Claimed is called when another machine sends a gratuitous frame for an address that this node
+	// answers all requests for. The MAC address is the one that the frame gives out, and is valid
+	// only during the call. Claimed is called from several goroutines, and must not block. It may
+	// be nil.
 	Claimed func(netip.Addr, net.HardwareAddr)
-	// Outdated reports whether the last call of Set may no longer be right. The Announcer then sends nothing. Outdated is called from several
-	// goroutines, and must not block. It may be nil.
+	// Outdated reports whether the last call of Set may no longer be right. The Announcer then
+	// sends nothing. Outdated is called from several goroutines, and must not block. It may be nil.
 	Outdated func() bool
 }
 
@@ -79,7 +84,8 @@ type desired struct {
 	table table
 }
 
-// applied is what Start has made of the desired state. It has a responder for each endpoint that could be opened.
+// applied is what Start has made of the desired state. It has a responder for each endpoint that
+// could be opened.
 type applied struct {
 	// responders lists the open ones in any order, so that other goroutines can wake them.
 	responders []*responder
@@ -115,9 +121,11 @@ func New(logger log.Logger, cfg Config) *Announcer {
 	return a
 }
 
-// Set sets the links of this node and what to announce on them, one announcement for each address. Calls of Set must not overlap, and
-// Set does not block. Only differences from the last call have an effect. Once Set returns, the Announcer no longer answers requests for a
-// withdrawn address. The goroutines of Start apply all other changes later. The caller must not change the links afterwards.
+// Set sets the links of this node and what to announce on them, one announcement for each address.
+// Calls of Set must not overlap, and Set does not block. Only differences from the last call have
+// an effect. Once Set returns, the Announcer no longer answers requests for a withdrawn address.
+// The goroutines of Start apply all other changes later. The caller must not change the links
+// afterwards.
 func (a *Announcer) Set(links []lb.Link, announcements []lb.Announcement) {
 	before := a.desired.Load()
 	next := &desired{links: links, table: before.table.with(announcements)}
@@ -135,11 +143,12 @@ func (a *Announcer) Ready() bool { return a.applied.Load() != nil }
 // Changed signals that the result of [Announcer.Ready] or [Announcer.WithoutSilent] may have changed.
 func (a *Announcer) Changed() <-chan struct{} { return a.changed }
 
-// Quiet stops all gratuitous frames permanently. The Announcer still answers requests. A speaker calls Quiet at shutdown, so that this node does not
-// pull clients away from the new owner.
+// Quiet stops all gratuitous frames permanently. The Announcer still answers requests. A speaker
+// calls Quiet at shutdown, so that this node does not pull clients away from the new owner.
 func (a *Announcer) Quiet() { a.quiet.Store(true) }
 
-// Refresh sends one gratuitous frame for each address with the role [lb.Owner] after each of these delays. It does not block.
+// Refresh sends one gratuitous frame for each address with the role [lb.Owner] after each of these
+// delays. It does not block.
 func (a *Announcer) Refresh(delays ...time.Duration) {
 	if applied := a.applied.Load(); applied != nil {
 		for _, r := range applied.responders {
@@ -162,8 +171,8 @@ func (a *Announcer) Defend(addr netip.Addr) {
 	}
 }
 
-// Ping calls a function that sends one ARP or NDP frame on the link with this index, if the budget allows that now. It reports whether it has. The
-// function must not block.
+// Ping calls a function that sends one ARP or NDP frame on the link with this index, if the budget
+// allows that now. It reports whether it has. The function must not block.
 func (a *Announcer) Ping(link int, send func()) bool { return a.budget.ping(link, send) }
 
 // Start answers and announces until ctx ends, and returns when all sockets are closed. It sends nothing
@@ -227,7 +236,8 @@ func (a *Announcer) closeUnwanted(usable map[endpoint]lb.Link, now time.Time) {
 	})
 }
 
-// openMissing opens the missing responders. It logs an error only if the error differs from the previous error of that endpoint.
+// openMissing opens the missing responders. It logs an error only if the error differs from the
+// previous error of that endpoint.
 func (a *Announcer) openMissing(usable map[endpoint]lb.Link, now time.Time) {
 	for p, link := range usable {
 		last := a.failures[p]
@@ -255,7 +265,8 @@ func (a *Announcer) closeAll() {
 	}
 }
 
-// logChanges logs the changes of the table. At level info, it writes only one line, because a failover may move thousands of addresses.
+// logChanges logs the changes of the table. At level info, it writes only one line, because a
+// failover may move thousands of addresses.
 func (a *Announcer) logChanges(current table) {
 	everywhere := func(*entry) bool { return true }
 	withdrawn, changed := a.logged.notIn(current, everywhere), current.changedSince(a.logged)

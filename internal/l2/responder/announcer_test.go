@@ -549,7 +549,8 @@ func TestSendErrorsAreCountedAndLoggedOnce(t *testing.T) {
 	})
 }
 
-// After a pause of the process, the address may belong to another node. Sending all missed rounds at once would pull clients away from that node.
+// After a pause of the process, the address may belong to another node. Sending all missed rounds
+// at once would pull clients away from that node.
 func TestMissedRoundsAreNotSentTogether(t *testing.T) {
 	start := time.Now()
 	s := newSchedule(0, start)

@@ -19,11 +19,12 @@ const (
 	arpReply   = 2
 )
 
-// arpPrefix is the start of every ARP packet for IPv4 over Ethernet: hardware type 1, protocol type IPv4, address lengths 6 and 4.
+// arpPrefix is the start of every ARP packet for IPv4 over Ethernet: hardware type 1, protocol type
+// IPv4, address lengths 6 and 4.
 var arpPrefix = [6]byte{0, 1, 8, 0, 6, 4}
 
-// replyARP answers a request for an address in the table, just like a host that has this address (RFC 826;
-// probes: RFC 5227 section 2.1.1).
+// replyARP answers a request for an address in the table, just like a host that has this address
+// (RFC 826; probes: RFC 5227 section 2.1.1).
 func replyARP(frame []byte, t table, p *endpoint, buf *frameBuffer) ([]byte, *entry, drop) {
 	if len(frame) < ethernetLength+arpLength || [6]byte(frame[14:20]) != arpPrefix {
 		return nil, nil, dropMalformed
@@ -36,8 +37,8 @@ func replyARP(frame []byte, t table, p *endpoint, buf *frameBuffer) ([]byte, *en
 	if why != answered {
 		return nil, nil, why
 	}
-	// If the sender address of a request equals its target address, another host announces that address (RFC 5227 section 1.2.1). That host may
-	// be the new owner.
+	// If the sender address of a request equals its target address, another host announces that
+	// address (RFC 5227 section 1.2.1). That host may be the new owner.
 	senderIP := netip.AddrFrom4([4]byte(frame[28:32]))
 	if senderIP == target {
 		return nil, nil, dropOtherClaims
@@ -45,7 +46,8 @@ func replyARP(frame []byte, t table, p *endpoint, buf *frameBuffer) ([]byte, *en
 	return putARP(buf, arpPacket{to: sender, op: arpReply, sender: p.mac, senderIP: target, target: sender, targetIP: senderIP}), e, answered
 }
 
-// checkAddresses checks that a frame is for this node, or a broadcast or multicast, and that its sender is another host with a unicast MAC address.
+// checkAddresses checks that a frame is for this node, or a broadcast or multicast, and that its
+// sender is another host with a unicast MAC address.
 func checkAddresses(frame []byte, sender mac, p *endpoint) drop {
 	to, from := mac(frame[0:6]), mac(frame[6:12])
 	switch {
@@ -61,7 +63,8 @@ func checkAddresses(frame []byte, sender mac, p *endpoint) drop {
 	return answered
 }
 
-// lookUp returns the entry of the address that a frame asks for, or the reason why this node does not answer the frame.
+// lookUp returns the entry of the address that a frame asks for, or the reason why this node does
+// not answer the frame.
 func lookUp(frame []byte, sender mac, target netip.Addr, t table, p *endpoint) (*entry, drop) {
 	if why := checkAddresses(frame, sender, p); why != answered {
 		return nil, why
@@ -78,14 +81,15 @@ func lookUp(frame []byte, sender mac, target netip.Addr, t table, p *endpoint) (
 	return e, answered
 }
 
-// gratuitousRequest is the ARP announcement of RFC 5227 section 2.3: a broadcast request for the sender's
-// own address.
+// gratuitousRequest is the ARP announcement of RFC 5227 section 2.3: a broadcast request for the
+// sender's own address.
 func gratuitousRequest(buf *frameBuffer, p *endpoint, addr netip.Addr) []byte {
 	return putARP(buf, arpPacket{to: broadcast, op: arpRequest, sender: p.mac, senderIP: addr, targetIP: addr})
 }
 
-// gratuitousReply returns an ARP announcement in the form of a broadcast reply. Its sender and target hardware addresses are equal.
-// If they differed, Linux would not update a neighbor entry that is less than a second old.
+// gratuitousReply returns an ARP announcement in the form of a broadcast reply. Its sender and
+// target hardware addresses are equal. If they differed, Linux would not update a neighbor entry
+// that is less than a second old.
 func gratuitousReply(buf *frameBuffer, p *endpoint, addr netip.Addr) []byte {
 	return putARP(buf, arpPacket{to: broadcast, op: arpReply, sender: p.mac, senderIP: addr, target: p.mac, targetIP: addr})
 }

@@ -127,8 +127,8 @@ func TestGratuitousARP(t *testing.T) {
 	}
 }
 
-// FuzzReplyARP checks replyARP against mdlayher's parser: each frame that gets a reply must be a valid request for the
-// announced address, and the reply must be valid.
+// FuzzReplyARP checks replyARP against mdlayher's parser: each frame that gets a reply must be a
+// valid request for the announced address, and the reply must be valid.
 func FuzzReplyARP(f *testing.F) {
 	f.Add(requestFrame(f, broadcast, client4, vip4))
 	f.Add(requestFrame(f, ownMAC, noAddr4, vip4))

@@ -11,17 +11,21 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// A switch with ARP inspection disables a port that sends too many frames: 15 a second by default. So every frame that nobody has asked for passes
-// the budget of its link. ARP and NDP share it. Answers to requests do not pass it.
+// A switch with ARP inspection disables a port that sends too many frames: 15 a second by default.
+// So every frame that nobody has asked for passes the budget of its link. ARP and NDP share it.
+// Answers to requests do not pass it.
 //
-// Without a limit, the frames of a failover and the first probes of new Services never wait. The other frames keep the link within usualFrames.
-// A single Service with two addresses has six frames in a second that do not wait: its probes, or the first two rounds of its burst. That leaves
-// four frames for the work at rest. If one node probes and announces the Service, the burst waits for room.
+// Without a limit, the frames of a failover and the first probes of new Services never wait. The
+// other frames keep the link within usualFrames. A single Service with two addresses has six frames
+// in a second that do not wait: its probes, or the first two rounds of its burst. That leaves four
+// frames for the work at rest. If one node probes and announces the Service, the burst waits for room.
 
 const (
-	// usualFrames is the budget for a second if no limit is set. restShare is the part of a budget for the work at rest, in percent.
+	// usualFrames is the budget for a second if no limit is set. restShare is the part of a budget
+	// for the work at rest, in percent.
 	usualFrames, restShare = 10, 40
-	// second is the period of a budget. It has a margin, because a switch may see frames closer together than they were sent.
+	// second is the period of a budget. It has a margin, because a switch may see frames closer
+	// together than they were sent.
 	second = 1050 * time.Millisecond
 	// pingFrames is the part of the budget that is left to pings, for pingTime after the last one.
 	pingFrames = int(second/lb.ARPPingPause) + 1
@@ -36,7 +40,8 @@ type class int
 const (
 	// classFirst is the first frame of a burst.
 	classFirst class = iota
-	// classNewcomer is any frame of a burst for an address that this node has just probed for a single Service.
+	// classNewcomer is any frame of a burst for an address that this node has just probed for a
+	// single Service.
 	classNewcomer
 	classPromptProbe
 	classMeasuredProbe
@@ -56,7 +61,8 @@ func (c class) atRest() bool { return c >= classIdleProbe }
 // errObsolete is the result of a frame that is no longer needed when its turn comes.
 var errObsolete = errors.New("the frame is obsolete")
 
-// frameKey identifies a frame. A frame replaces a waiting one with the same key, so a queue cannot grow beyond the number of addresses.
+// frameKey identifies a frame. A frame replaces a waiting one with the same key, so a queue cannot
+// grow beyond the number of addresses.
 type frameKey struct {
 	// socket is the responder or the post that sends the frame.
 	socket *endpoint
@@ -162,7 +168,8 @@ func (b *budget) link(index int) *linkBudget {
 	return b.links[index]
 }
 
-// submit queues frames for a link, and sends what may be sent now. That blocks while the link's send queue is full.
+// submit queues frames for a link, and sends what may be sent now. That blocks while the link's
+// send queue is full.
 func (b *budget) submit(index int, frames []outgoing) {
 	if len(frames) == 0 {
 		return
@@ -197,7 +204,8 @@ func (l *linkBudget) dequeue(c class) outgoing {
 	return f
 }
 
-// expect sets the addresses that this node probes for a single new Service. The frames of earlier ones stop waiting: that Service was not the only one.
+// expect sets the addresses that this node probes for a single new Service. The frames of earlier
+// ones stop waiting: that Service was not the only one.
 func (b *budget) expect(newcomers []netip.Addr) {
 	var released []*linkBudget
 	b.mu.Lock()
@@ -239,7 +247,8 @@ func (b *budget) wait(l *linkBudget, c class, now time.Time) (wait time.Duration
 	return wait
 }
 
-// next takes the next frame that may be sent now. If frames are left but have to wait, it sets the timer.
+// next takes the next frame that may be sent now. If frames are left but have to wait, it sets the
+// timer.
 func (b *budget) next(l *linkBudget) (f outgoing, found bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -282,7 +291,8 @@ func (b *budget) flush(l *linkBudget) {
 	}
 }
 
-// finish counts a frame at the end of its write, which may have taken long. If the link's send queue stays full, it drops the socket's other frames.
+// finish counts a frame at the end of its write, which may have taken long. If the link's send
+// queue stays full, it drops the socket's other frames.
 func (b *budget) finish(l *linkBudget, f outgoing, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -307,7 +317,8 @@ func (l *linkBudget) drop(socket *endpoint) {
 	}
 }
 
-// forget drops the frames of a socket that is closed. The count of the link stays: its next socket uses the same port of the switch.
+// forget drops the frames of a socket that is closed. The count of the link stays: its next socket
+// uses the same port of the switch.
 func (b *budget) forget(socket *endpoint) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -319,7 +330,8 @@ func (b *budget) forget(socket *endpoint) {
 	}
 }
 
-// ping calls "send" if the link has room for a ping now, and reports whether it has. A late ping would be useless. "send" must not block.
+// ping calls "send" if the link has room for a ping now, and reports whether it has. A late ping
+// would be useless. "send" must not block.
 func (b *budget) ping(index int, send func()) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

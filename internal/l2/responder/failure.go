@@ -26,7 +26,8 @@ const (
 	lastRetry  = 30 * time.Second
 )
 
-// again returns f updated with another failure. The pause doubles with each failure, unless the previous failure was long ago.
+// again returns f updated with another failure. The pause doubles with each failure, unless the
+// previous failure was long ago.
 func (f failure) again(err error, now time.Time) failure {
 	if now.Sub(f.retry) > 2*lastRetry {
 		f.count = 0
@@ -48,7 +49,8 @@ func (a *Announcer) nextRetry(now time.Time) <-chan time.Time {
 	return time.After(first.Sub(now))
 }
 
-// silent returns the endpoints that cannot be opened. It leaves out an endpoint whose open socket has just failed, because reopening often succeeds.
+// silent returns the endpoints that cannot be opened. It leaves out an endpoint whose open socket
+// has just failed, because reopening often succeeds.
 func (a *Announcer) silent() map[endpoint]string {
 	out := map[endpoint]string{}
 	for p, f := range a.failures {
@@ -59,7 +61,8 @@ func (a *Announcer) silent() map[endpoint]string {
 	return out
 }
 
-// Silent returns the sorted error messages of the sockets that cannot be opened. This node cannot answer on the affected links.
+// Silent returns the sorted error messages of the sockets that cannot be opened. This node cannot
+// answer on the affected links.
 func (a *Announcer) Silent() []string {
 	applied := a.applied.Load()
 	if applied == nil {
@@ -68,8 +71,10 @@ func (a *Announcer) Silent() []string {
 	return slices.Sorted(maps.Values(applied.silent))
 }
 
-// WithoutSilent returns the links, with ARP or NDP turned off where the Announcer cannot open the socket for that protocol. Other nodes must
-// then announce on the networks of the affected links. Pass the original links to Set, so that the Announcer retries. [Announcer.Changed] signals a new result.
+// WithoutSilent returns the links, with ARP or NDP turned off where the Announcer cannot open the
+// socket for that protocol. Other nodes must then announce on the networks of the affected links.
+// Pass the original links to Set, so that the Announcer retries. [Announcer.Changed] signals a new
+// result.
 func (a *Announcer) WithoutSilent(links []lb.Link) []lb.Link {
 	applied := a.applied.Load()
 	if applied == nil || len(applied.silent) == 0 {

@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// span is a range of target addresses, both ends included. A target is represented by the last 32 bits of its
-// address. These bits are nearly always enough to tell IPv6 addresses apart.
+// span is a range of target addresses, both ends included. A target is represented by the last 32
+// bits of its address. These bits are nearly always enough to tell IPv6 addresses apart.
 type span struct {
 	// first is the lowest target in the range.
 	first uint32
@@ -27,10 +27,10 @@ func key(addr netip.Addr) uint32 {
 	return binary.BigEndian.Uint32(raw[12:])
 }
 
-// spansOf returns at most maxSpans spans that cover the keys. It sorts the keys in place. If necessary, the spans also cover other keys, so
-// the filter may pass requests for addresses that this node does not announce. They then
-// consist of aligned blocks, so that most new addresses need no new filter, which the kernel would
-// have to compile.
+// spansOf returns at most maxSpans spans that cover the keys. It sorts the keys in place. If
+// necessary, the spans also cover other keys, so the filter may pass requests for addresses that
+// this node does not announce. They then consist of aligned blocks, so that most new addresses need
+// no new filter, which the kernel would have to compile.
 func spansOf(keys []uint32) []span {
 	slices.Sort(keys)
 	for hostBits := 0; ; hostBits += 6 {
@@ -63,12 +63,14 @@ func join(keys []uint32, hostMask uint32) []span {
 // allTargets passes requests for any address.
 var allTargets = []span{{0, ^uint32(0)}}
 
-// The kernel runs a filter on each frame before the frame reaches the socket, so that requests for other hosts'
-// addresses do not wake the speaker. The filter first drops frames that are not for this link:
-//   - frames for other hosts, which arrive in promiscuous mode, and frames of a VLAN without an interface
-//     on this node;
-//   - frames of a VLAN with an interface on this node. The kernel also delivers these frames, without their tag, to sockets
-//     on the parent link. A reply from such a socket would have no VLAN tag.
+// The kernel runs a filter on each frame before the frame reaches the socket, so that requests for
+// other hosts' addresses do not wake the speaker. The filter first drops frames that are not for
+// this link:
+//   - frames for other hosts, which arrive in promiscuous mode, and frames of a VLAN without an
+//     interface on this node;
+//   - frames of a VLAN with an interface on this node. The kernel also delivers these frames,
+//     without their tag, to sockets on the parent link. A reply from such a socket would have no
+//     VLAN tag.
 
 // arpFilter passes ARP requests for these targets.
 func arpFilter(link int, targets []span) []bpf.Instruction {
@@ -77,7 +79,8 @@ func arpFilter(link int, targets []span) []bpf.Instruction {
 	}, targets, bpf.LoadAbsolute{Off: 38, Size: 4})
 }
 
-// solicitationFilter passes neighbor solicitations for these targets, and advertisements in which other hosts claim these targets.
+// solicitationFilter passes neighbor solicitations for these targets, and advertisements in which
+// other hosts claim these targets.
 func solicitationFilter(link int, targets []span) []bpf.Instruction {
 	return filter(link, ndpChecks, targets, bpf.LoadAbsolute{Off: 74, Size: 4})
 }
@@ -112,8 +115,8 @@ type check struct {
 	value uint32
 }
 
-// filter returns a BPF program that runs the checks, and then looks for the target in the sorted spans. If a load reads past the end of a
-// frame, the kernel drops the frame.
+// filter returns a BPF program that runs the checks, and then looks for the target in the sorted
+// spans. If a load reads past the end of a frame, the kernel drops the frame.
 func filter(link int, checks []check, targets []span, loadTarget ...bpf.Instruction) []bpf.Instruction {
 	pass, drop := bpf.RetConstant{Val: 1 << 16}, bpf.RetConstant{Val: 0}
 	program := []bpf.Instruction{

@@ -95,7 +95,8 @@ func keysOf(addrs []netip.Addr) []uint32 {
 	return out
 }
 
-// withoutKernelChecks returns the filter without its checks of packet type and link, which need the kernel.
+// withoutKernelChecks returns the filter without its checks of packet type and link, which need the
+// kernel.
 func withoutKernelChecks(t *testing.T, program []bpf.Instruction) *bpf.VM {
 	t.Helper()
 	if _, err := bpf.Assemble(program); err != nil {
@@ -165,7 +166,8 @@ func TestFiltersDropOtherFrames(t *testing.T) {
 	}
 }
 
-// BenchmarkFilter measures the cost of computing the filter's spans, which happens whenever an address changes.
+// BenchmarkFilter measures the cost of computing the filter's spans, which happens whenever an
+// address changes.
 func BenchmarkFilter(b *testing.B) {
 	for _, n := range []int{10, 5000} {
 		b.Run(fmt.Sprintf("of %d", n), func(b *testing.B) {

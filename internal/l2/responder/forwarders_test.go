@@ -39,8 +39,8 @@ func TestSolicitationsFromForwardingNodesAreNotAnswered(t *testing.T) {
 	})
 }
 
-// While an owner's speaker is gone, its node still forwards packets. A client that resolves the address again must stay with that node,
-// or the client's connections break.
+// While an owner's speaker is gone, its node still forwards packets. A client that resolves the
+// address again must stay with that node, or the client's connections break.
 func TestClientsStayWithTheNodeOfAnAbsentOwner(t *testing.T) {
 	inWorld(t, 0, func(t *testing.T, w *world) {
 		owner, eth0 := mac{2, 0, 0, 0, 0, 9}, device("eth0", 1)

@@ -37,7 +37,8 @@ import (
 //
 // They need root, iproute2, iputils-arping, ndisc6, procps, tcpdump and util-linux.
 
-// serveOnly names an environment variable. If it is set, the process runs no tests, and announces the listed addresses until it is killed.
+// serveOnly names an environment variable. If it is set, the process runs no tests, and announces
+// the listed addresses until it is killed.
 const serveOnly = "HERALD_TEST_SERVE"
 
 // patience is the timeout for each step of a test. A step normally takes much less time.
@@ -455,7 +456,8 @@ func kill(t *testing.T, cmd *exec.Cmd) {
 	}
 }
 
-// TestBurstOnTheWire checks with tcpdump that each kind of gratuitous frame is sent in every round of a burst.
+// TestBurstOnTheWire checks with tcpdump that each kind of gratuitous frame is sent in every round
+// of a burst.
 func TestBurstOnTheWire(t *testing.T) {
 	n := startNode(t)
 	mac := ownAddress(t)
@@ -575,7 +577,8 @@ func askFor(b testing.TB, conn *packetConn, own net.HardwareAddr, addr netip.Add
 	}
 }
 
-// clientRequest returns an ARP request for addr. The argument "own" is the MAC address of the client's link.
+// clientRequest returns an ARP request for addr. The argument "own" is the MAC address of the
+// client's link.
 func clientRequest(b testing.TB, own net.HardwareAddr, addr netip.Addr) []byte {
 	b.Helper()
 	request := requestFrame(b, broadcast, client4, addr)
@@ -584,7 +587,8 @@ func clientRequest(b testing.TB, own net.HardwareAddr, addr netip.Addr) []byte {
 	return request
 }
 
-// clientSocket opens a socket that receives all ARP frames on the client's link. It also returns the link's MAC address.
+// clientSocket opens a socket that receives all ARP frames on the client's link. It also returns
+// the link's MAC address.
 func clientSocket(b testing.TB) (conn *packetConn, own net.HardwareAddr) {
 	b.Helper()
 	err := inClient(func() error {

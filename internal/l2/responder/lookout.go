@@ -18,7 +18,8 @@ import (
 )
 
 const (
-	// A Lookout reads framesPerSecond from each socket, after a burst of frameBurst. The kernel drops the rest.
+	// A Lookout reads framesPerSecond from each socket, after a burst of frameBurst. The kernel
+	// drops the rest.
 	framesPerSecond, frameBurst = 5000, 2000
 	// maxQueries limits the periodic queries that wait for the goroutine of Start.
 	maxQueries = 1 << 16
@@ -41,8 +42,8 @@ type Use struct {
 	Broadcast bool
 }
 
-// Lookout asks who has an address, and listens for other machines that use one. It has its own sockets, so that a flood of claims does not delay
-// the answers of the [Announcer].
+// Lookout asks who has an address, and listens for other machines that use one. It has its own
+// sockets, so that a flood of claims does not delay the answers of the [Announcer].
 type Lookout struct {
 	// logger gets the errors of filters and multicast groups.
 	logger log.Logger
@@ -97,8 +98,9 @@ type post struct {
 	ended chan struct{}
 }
 
-// NewLookout returns a Lookout that shares the budget of this Announcer. It calls "seen" and "asked" from several goroutines, and they must not
-// block. "seen" may get other addresses than were asked for.
+// NewLookout returns a Lookout that shares the budget of this Announcer. It calls "seen" and
+// "asked" from several goroutines, and they must not block. "seen" may get other addresses than
+// were asked for.
 func (a *Announcer) NewLookout(seen func(Use), asked func(round uint64)) *Lookout {
 	o := &Lookout{logger: a.logger, budget: a.budget, open: openLookout, seen: seen, asked: asked, wake: wake.New(), posts: map[endpoint]*post{}}
 	o.listening.Store(&lb.Listening{})
@@ -119,8 +121,9 @@ func (o *Lookout) Listen(l *lb.Listening) {
 	o.wake.Notify()
 }
 
-// Ask sends a round after the last call of Listen has taken effect, and ends the previous round. It calls "asked" when all queries have left the
-// node. It never does if one of them cannot be sent, or if its answer could not be received.
+// Ask sends a round after the last call of Listen has taken effect, and ends the previous round. It
+// calls "asked" when all queries have left the node. It never does if one of them cannot be sent,
+// or if its answer could not be received.
 func (o *Lookout) Ask(round *lb.Round) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -175,7 +178,8 @@ func (o *Lookout) Start(ctx context.Context) {
 	}
 }
 
-// openPosts makes the sockets match the links, and reports whether that has worked. The Announcer reports links without sockets.
+// openPosts makes the sockets match the links, and reports whether that has worked. The Announcer
+// reports links without sockets.
 func (o *Lookout) openPosts(links []lb.Link) (complete bool) {
 	wanted := endpoints(links)
 	maps.DeleteFunc(o.posts, func(at endpoint, p *post) bool {
@@ -265,7 +269,8 @@ func (o *Lookout) sweep(queries []lb.Query) {
 	o.submit(classIdle, queries, wanted, func() {})
 }
 
-// submit passes queries to the budget. It sends those that are still wanted when their turn comes, and calls "sent" after each of them.
+// submit passes queries to the budget. It sends those that are still wanted when their turn comes,
+// and calls "sent" after each of them.
 func (o *Lookout) submit(c class, queries []lb.Query, wanted func(lb.Query) bool, sent func()) {
 	for _, p := range o.posts {
 		var frames []outgoing

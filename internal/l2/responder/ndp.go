@@ -36,8 +36,9 @@ const (
 
 var allNodes = netip.MustParseAddr("ff02::1")
 
-// replyNDP answers a solicitation for an address in the table (RFC 4861 section 7.2.4). It sets
-// the override flag: this node owns the address, and a neighbor's cache may still point to the previous owner.
+// replyNDP answers a solicitation for an address in the table (RFC 4861 section 7.2.4). It sets the
+// override flag: this node owns the address, and a neighbor's cache may still point to the previous
+// owner.
 func replyNDP(frame []byte, t table, p *endpoint, buf *frameBuffer) ([]byte, *entry, drop) {
 	ns, why := parseSolicitation(frame)
 	if why != answered {
@@ -78,7 +79,8 @@ type solicitation struct {
 	claims bool
 }
 
-// parseSolicitation parses and validates a neighbor solicitation (RFC 4861 section 7.1.1). It also accepts neighbor advertisements.
+// parseSolicitation parses and validates a neighbor solicitation (RFC 4861 section 7.1.1). It also
+// accepts neighbor advertisements.
 func parseSolicitation(frame []byte) (solicitation, drop) {
 	const fixed = ethernetLength + ipv6Length + solicitationLength
 	if len(frame) < fixed || frame[20] != protocolICMPv6 || frame[54] != typeSolicitation && frame[54] != typeAdvertisement {
@@ -126,8 +128,8 @@ func sourceLinkLayer(options []byte) (address []byte, ok bool) {
 	return address, true
 }
 
-// solicitedNode returns the multicast group for solicitations of an address: ff02::1:ff00:0/104 followed by the
-// last 24 bits of the address (RFC 4291 section 2.7.1).
+// solicitedNode returns the multicast group for solicitations of an address: ff02::1:ff00:0/104
+// followed by the last 24 bits of the address (RFC 4291 section 2.7.1).
 func solicitedNode(addr netip.Addr) netip.Addr {
 	a := addr.As16()
 	return netip.AddrFrom16([16]byte{0: 0xff, 1: 0x02, 11: 0x01, 12: 0xff, 13: a[13], 14: a[14], 15: a[15]})
@@ -155,8 +157,8 @@ func unsolicited(addr netip.Addr) advertisement {
 	return advertisement{target: addr, to: groupMAC(allNodes), toIP: allNodes, flags: flagOverride}
 }
 
-// putAdvertisement writes the frame into buf and returns it. The IPv6 source is the target address, because some neighbors ignore an
-// advertisement for a global address from a link-local source.
+// putAdvertisement writes the frame into buf and returns it. The IPv6 source is the target address,
+// because some neighbors ignore an advertisement for a global address from a link-local source.
 func putAdvertisement(buf *frameBuffer, p *endpoint, na advertisement) []byte {
 	*buf = frameBuffer{}
 	putEthernet(buf, na.to, p.mac, etherTypeIPv6)
@@ -174,7 +176,8 @@ func putAdvertisement(buf *frameBuffer, p *endpoint, na advertisement) []byte {
 	return buf[:]
 }
 
-// putSolicitation writes the frame into buf and returns it. With the unspecified source, it is duplicate address detection (RFC 4862 section 5.4.2).
+// putSolicitation writes the frame into buf and returns it. With the unspecified source, it is
+// duplicate address detection (RFC 4862 section 5.4.2).
 func putSolicitation(buf *frameBuffer, p *endpoint, target, source netip.Addr) []byte {
 	*buf = frameBuffer{}
 	frame, group := buf[:], solicitedNode(target)
@@ -196,7 +199,8 @@ func putSolicitation(buf *frameBuffer, p *endpoint, target, source netip.Addr) [
 	return frame
 }
 
-// checksum returns the ICMPv6 checksum of a frame (RFC 4443 section 2.3). It is zero for a message with a correct checksum.
+// checksum returns the ICMPv6 checksum of a frame (RFC 4443 section 2.3). It is zero for a message
+// with a correct checksum.
 func checksum(frame []byte) uint16 {
 	from, to := netip.AddrFrom16([16]byte(frame[22:38])), netip.AddrFrom16([16]byte(frame[38:54]))
 	return rawpacket.TransportChecksum(protocolICMPv6, from, to, frame[54:])

@@ -165,8 +165,8 @@ func TestSolicitedNode(t *testing.T) {
 	}
 }
 
-// FuzzReplyNDP checks replyNDP against mdlayher's parser: each frame that gets a reply must be a valid solicitation for
-// the announced address, and the reply must be valid.
+// FuzzReplyNDP checks replyNDP against mdlayher's parser: each frame that gets a reply must be a
+// valid solicitation for the announced address, and the reply must be valid.
 func FuzzReplyNDP(f *testing.F) {
 	f.Add(solicitFrame(f, vip6))
 	f.Add(solicitFrame(f, foreign6))

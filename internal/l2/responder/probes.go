@@ -7,7 +7,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// useIn returns the address that another machine uses or, if the frame is a probe, wants to use. The address is invalid for other frames.
+// useIn returns the address that another machine uses or, if the frame is a probe, wants to use.
+// The address is invalid for other frames.
 func (p *endpoint) useIn(frame []byte) (u Use, isProbe bool) {
 	if p.protocol == protocolARP {
 		if len(frame) < ethernetLength+arpLength || [6]byte(frame[14:20]) != arpPrefix {

@@ -17,9 +17,10 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// responder answers and announces on one link in one protocol. One goroutine answers requests, another
-// sends gratuitous frames and maintains the filter and the multicast groups. A new responder starts with
-// an empty table: on a link that is new or has come back, every address counts as newly gained.
+// responder answers and announces on one link in one protocol. One goroutine answers requests,
+// another sends gratuitous frames and maintains the filter and the multicast groups. A new
+// responder starts with an empty table: on a link that is new or has come back, every address
+// counts as newly gained.
 type responder struct {
 	// endpoint names the link and the protocol.
 	endpoint
@@ -117,7 +118,8 @@ func (r *responder) answer() {
 		if why == answered && r.protocol == protocolNDP && r.announcer.forwards(frame[:n]) {
 			why = dropForwarder
 		}
-		// A request that was sent directly to this node comes from a client that already uses this node, and should keep using it.
+		// A request that was sent directly to this node comes from a client that already uses this
+		// node, and should keep using it.
 		if why == answered && mac(frame[0:6]) != r.mac && !r.giveMACOf(e.StandInFor, reply) {
 			why = dropUnknownMAC
 		}
@@ -138,8 +140,9 @@ func (r *responder) answer() {
 // groupRetry is the pause before the next attempt to join a multicast group.
 const groupRetry = 5 * time.Second
 
-// maintain sends gratuitous frames and keeps the filter and the multicast groups up to date, until the responder is closed.
-// It sends a burst before it joins groups, because the burst ends the outage for clients that still use the previous owner.
+// maintain sends gratuitous frames and keeps the filter and the multicast groups up to date, until
+// the responder is closed. It sends a burst before it joins groups, because the burst ends the
+// outage for clients that still use the previous owner.
 func (r *responder) maintain() {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -178,8 +181,9 @@ func (r *responder) maintain() {
 	}
 }
 
-// setFilter makes the kernel's filter pass requests for the addresses of this protocol's IP family. The filter also passes requests for
-// addresses that are announced only on other links, so that the responder can count these requests.
+// setFilter makes the kernel's filter pass requests for the addresses of this protocol's IP family.
+// The filter also passes requests for addresses that are announced only on other links, so that the
+// responder can count these requests.
 func (r *responder) setFilter(t table) {
 	keys := make([]uint32, 0, len(t))
 	for _, e := range t {
@@ -198,7 +202,8 @@ func (r *responder) setFilter(t table) {
 	r.targets = targets
 }
 
-// sendBurst sends the next frames of bursts. Over ARP, the replies follow after all requests, because a request ends the outage of most clients.
+// sendBurst sends the next frames of bursts. Over ARP, the replies follow after all requests,
+// because a request ends the outage of most clients.
 func (r *responder) sendBurst(first, repeats []*entry) {
 	var requests, replies []outgoing
 	for i, e := range slices.Concat(first, repeats) {
@@ -218,7 +223,8 @@ func (r *responder) sendBurst(first, repeats []*entry) {
 	r.announcer.budget.submit(r.index, append(requests, replies...))
 }
 
-// sendRefresh sends one gratuitous frame for each entry that has the role lb.Owner and is announced on this link.
+// sendRefresh sends one gratuitous frame for each entry that has the role lb.Owner and is announced
+// on this link.
 func (r *responder) sendRefresh(c class, entries []*entry) {
 	var frames []outgoing
 	for _, e := range entries {
@@ -229,7 +235,8 @@ func (r *responder) sendRefresh(c class, entries []*entry) {
 	r.announcer.budget.submit(r.index, frames)
 }
 
-// defend sends one gratuitous frame for each attacked address (RFC 5227 section 2.4). It also moves the clients of a previous owner, but so has the attack.
+// defend sends one gratuitous frame for each attacked address (RFC 5227 section 2.4). It also moves
+// the clients of a previous owner, but so has the attack.
 func (r *responder) defend() {
 	answers := func(e *entry) bool { return r.announces(e) && e.Role != lb.PreviousOwner }
 	var frames []outgoing
@@ -247,7 +254,8 @@ func (r *responder) current(a netip.Addr, wanted func(*entry) bool) *entry {
 	return nil
 }
 
-// gratuitous returns a gratuitous frame. It is sent only if the entry of its address is still wanted when its turn comes.
+// gratuitous returns a gratuitous frame. It is sent only if the entry of its address is still
+// wanted when its turn comes.
 func (r *responder) gratuitous(key frameKey, wanted func(*entry) bool) outgoing {
 	key.socket = &r.endpoint
 	return outgoing{key, func(buf *frameBuffer) error {
@@ -290,8 +298,8 @@ func (r *responder) write(frame []byte) error {
 	return err
 }
 
-// syncGroups joins the solicited-node groups of the addresses that this node owns, and leaves all other groups. It
-// returns false if a group could not be joined.
+// syncGroups joins the solicited-node groups of the addresses that this node owns, and leaves all
+// other groups. It returns false if a group could not be joined.
 func (r *responder) syncGroups() bool {
 	if r.protocol != protocolNDP {
 		return true

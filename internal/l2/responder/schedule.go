@@ -7,10 +7,11 @@ import (
 	"time"
 )
 
-// rounds lists the pause before each frame of a burst. The frames go out at 0, 0.1, 1.1, 2.2, 3.5 and 5 seconds. The first frame ends an
-// outage. The second frame helps if the switch lost the first frame during the failover. The later frames help if a host locks its neighbor entry
-// for a second (Linux's locktime), or if the old owner was late to stop answering. RFC 5227 section 2.3 and RFC 4861 section 7.2.6
-// ask for two or three frames, one or two seconds apart.
+// rounds lists the pause before each frame of a burst. The frames go out at 0, 0.1, 1.1, 2.2, 3.5
+// and 5 seconds. The first frame ends an outage. The second frame helps if the switch lost the
+// first frame during the failover. The later frames help if a host locks its neighbor entry for a
+// second (Linux's locktime), or if the old owner was late to stop answering. RFC 5227 section 2.3
+// and RFC 4861 section 7.2.6 ask for two or three frames, one or two seconds apart.
 var rounds = [...]time.Duration{
 	0,
 	100 * time.Millisecond,
@@ -82,8 +83,9 @@ func (s *schedule) add(entries []*entry, now time.Time) {
 	}
 }
 
-// due returns the entries that need a frame now, the most recently gained entries first. "first" are those whose burst begins. The pause before the next round starts now, so that
-// a process that was stopped for a while does not send all missed rounds at once.
+// due returns the entries that need a frame now, the most recently gained entries first. "first"
+// are those whose burst begins. The pause before the next round starts now, so that a process that
+// was stopped for a while does not send all missed rounds at once.
 func (s *schedule) due(now time.Time) (first, repeats []*entry) {
 	for i := range slices.Backward(s.bursts) {
 		b := &s.bursts[i]
@@ -169,7 +171,8 @@ func (due slots) entries(t table) (out []*entry) {
 	return out
 }
 
-// planRefresh sets the time of the next part of the refresh. The pause varies by up to 25 %, so that nodes do not all send at the same time.
+// planRefresh sets the time of the next part of the refresh. The pause varies by up to 25 %, so
+// that nodes do not all send at the same time.
 func (s *schedule) planRefresh(now time.Time) {
 	s.nextRefresh = now.Add(s.refreshPart - s.refreshPart/4 + rand.N(s.refreshPart/2+1))
 }

@@ -19,15 +19,18 @@ type Segment interface {
 	OpenNDP(link lb.Link) (Conn, error)
 }
 
-// Conn reads and writes whole Ethernet frames. One goroutine reads and several write. Close interrupts a
-// blocked Read or Write. A Write that blocks for a second fails with [os.ErrDeadlineExceeded].
+// Conn reads and writes whole Ethernet frames. One goroutine reads and several write. Close
+// interrupts a blocked Read or Write. A Write that blocks for a second fails with
+// [os.ErrDeadlineExceeded].
 type Conn interface {
 	io.ReadWriteCloser
-	// SetFilter makes the connection receive only requests for these targets. A few other requests may still pass. Before the first call, the
-	// connection receives requests for all targets. SetFilter is called from one goroutine.
+	// SetFilter makes the connection receive only requests for these targets. A few other requests
+	// may still pass. Before the first call, the connection receives requests for all targets.
+	// SetFilter is called from one goroutine.
 	SetFilter(targets []span) error
-	// Join and Leave change the multicast groups. They are called from one goroutine. Join is never called for a group that is already joined,
-	// and Leave is called only for a joined group. Only connections for NDP have groups.
+	// Join and Leave change the multicast groups. They are called from one goroutine. Join is never
+	// called for a group that is already joined, and Leave is called only for a joined group. Only
+	// connections for NDP have groups.
 	Join(group netip.Addr) error
 	Leave(group netip.Addr) error
 }
@@ -59,8 +62,8 @@ func (p protocol) String() string {
 	return "NDP"
 }
 
-// endpoint identifies this node on one link for one protocol. If any field changes, the link needs a new
-// socket and a new burst.
+// endpoint identifies this node on one link for one protocol. If any field changes, the link needs
+// a new socket and a new burst.
 type endpoint struct {
 	// protocol is ARP or NDP. A link has an endpoint for each that it can use.
 	protocol protocol
@@ -107,8 +110,8 @@ func (p *endpoint) open(s Segment, link lb.Link) (Conn, error) {
 	return s.OpenNDP(link)
 }
 
-// reply returns the reply to a received frame, written into buf, and the entry of the requested address. If the frame gets no reply, the method
-// returns the reason. It allocates nothing.
+// reply returns the reply to a received frame, written into buf, and the entry of the requested
+// address. If the frame gets no reply, the method returns the reason. It allocates nothing.
 func (p *endpoint) reply(frame []byte, t table, buf *frameBuffer) ([]byte, *entry, drop) {
 	if p.protocol == protocolARP {
 		return replyARP(frame, t, p, buf)
@@ -128,7 +131,8 @@ const (
 // groups is a set of multicast groups.
 type groups map[netip.Addr]bool
 
-// sync joins the needed groups, and leaves all others. It returns an error if a group could not be joined.
+// sync joins the needed groups, and leaves all others. It returns an error if a group could not be
+// joined.
 func (joined groups) sync(conn Conn, needed groups) (failure error) {
 	for group := range joined {
 		if !needed[group] {

@@ -15,8 +15,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// segment is an in-memory network that records what is sent and when. It panics if the contract of Segment
-// is violated.
+// segment is an in-memory network that records what is sent and when. It panics if the contract of
+// Segment is violated.
 type segment struct {
 	started time.Time
 
@@ -95,7 +95,8 @@ type wire struct {
 	joined  map[netip.Addr]bool
 	fails   bool   // every Write fails
 	last    []byte // the last frame that was sent
-	// lastReply is the last ARP reply. Several goroutines send the frames of a burst, so their order is open.
+	// lastReply is the last ARP reply. Several goroutines send the frames of a burst, so their
+	// order is open.
 	lastReply []byte
 }
 

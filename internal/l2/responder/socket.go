@@ -15,8 +15,9 @@ import (
 	"github.com/herald-lb/herald/internal/net/rawpacket"
 )
 
-// kernel opens packet sockets, which need CAP_NET_RAW. Raw ICMPv6 sockets do not work for NDP, because they receive packets only for addresses
-// that are assigned to an interface. They would miss the unicast probes of neighbor unreachability detection (RFC 4861 section 7.3).
+// kernel opens packet sockets, which need CAP_NET_RAW. Raw ICMPv6 sockets do not work for NDP,
+// because they receive packets only for addresses that are assigned to an interface. They would
+// miss the unicast probes of neighbor unreachability detection (RFC 4861 section 7.3).
 type kernel struct{}
 
 // OpenARP opens a socket for ARP requests.
@@ -88,9 +89,9 @@ func (c *packetConn) Write(frame []byte) (int, error) {
 // Close closes the socket and leaves all groups.
 func (c *packetConn) Close() error { return errors.Join(c.File.Close(), c.leaveAll()) }
 
-// memberships holds the joined multicast groups of one link. It joins them on IPv6 sockets, because the kernel then also sends MLD reports
-// (RFC 3810). Switches with MLD snooping need these reports. One socket holds a limited number of groups (net.core.optmem_max), so there may be several
-// sockets.
+// memberships holds the joined multicast groups of one link. It joins them on IPv6 sockets, because
+// the kernel then also sends MLD reports (RFC 3810). Switches with MLD snooping need these reports.
+// One socket holds a limited number of groups (net.core.optmem_max), so there may be several sockets.
 type memberships struct {
 	// index is the kernel's number for the link.
 	index int

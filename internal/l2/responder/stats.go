@@ -8,8 +8,8 @@ import (
 
 // Stats are the counters of an Announcer.
 type Stats struct {
-	// Addresses lists the addresses that this node answers for, sorted. It includes an address that has moved to another node, if clients
-	// may still send traffic for that address to this node.
+	// Addresses lists the addresses that this node answers for, sorted. It includes an address that
+	// has moved to another node, if clients may still send traffic for that address to this node.
 	Addresses []AddressStats
 	// Drops counts the unanswered frames by reason.
 	Drops map[string]uint64

@@ -8,12 +8,14 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// table lists the addresses that this node answers for, sorted by address. A table is never changed, so that readers
-// need no lock. [Announcer.Set] makes a new table. Its cost grows with the number of addresses: see BenchmarkSetChangingOne.
+// table lists the addresses that this node answers for, sorted by address. A table is never
+// changed, so that readers need no lock. [Announcer.Set] makes a new table. Its cost grows with the
+// number of addresses: see BenchmarkSetChangingOne.
 type table []*entry
 
-// entry is one announced address. If the links or the role of the address change, the address gets a new entry with the same counters. If
-// this node loses the address and gains it again, the address gets new counters.
+// entry is one announced address. If the links or the role of the address change, the address gets
+// a new entry with the same counters. If this node loses the address and gains it again, the
+// address gets new counters.
 type entry struct {
 	// Announcement says on which links and in which role this node answers. It never changes.
 	lb.Announcement
@@ -76,7 +78,8 @@ func (t table) find(addr netip.Addr) *entry {
 	return t[i]
 }
 
-// notIn returns the entries that are announced in t, but need a burst that the other table has not had. An entry counts as announced if announces(entry) is true.
+// notIn returns the entries that are announced in t, but need a burst that the other table has not
+// had. An entry counts as announced if announces(entry) is true.
 func (t table) notIn(other table, announces func(*entry) bool) []*entry {
 	var out []*entry
 	for _, e := range t {

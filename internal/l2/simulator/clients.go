@@ -10,7 +10,8 @@ import (
 type client struct {
 	// name stands for the client in the story.
 	name string
-	// checks means that the client checks its cache entries, as Linux does: three unicast requests, then three broadcasts.
+	// checks means that the client checks its cache entries, as Linux does: three unicast requests,
+	// then three broadcasts.
 	checks bool
 	// cache has an entry for each address, by service.index. Replies and gratuitous frames change
 	// it.
@@ -23,7 +24,8 @@ type entry struct {
 	mac lb.MAC
 	// failures counts the unanswered requests.
 	failures int
-	// missedFrame means that the last gratuitous frame was lost. The next one is not: no protocol could help if all were.
+	// missedFrame means that the last gratuitous frame was lost. The next one is not: no protocol
+	// could help if all were.
 	missedFrame bool
 }
 

@@ -30,7 +30,8 @@ type cluster struct {
 	view plan.View
 }
 
-// service is one address of a Service. If Scenario.Shared is set, a younger Service has the same addresses and the same pods.
+// service is one address of a Service. If Scenario.Shared is set, a younger Service has the same
+// addresses and the same pods.
 type service struct {
 	// index is the position in cluster.known, and in all arrays that have an element for each
 	// address.
@@ -189,7 +190,8 @@ func (w *world) permitted(n *node, s *service) bool {
 	return !w.objects[n.index].Excluded && n != w.unselected && (!s.local || s.pods[n.index].serving)
 }
 
-// firstRanked returns the owner of an address in a cluster without faults. It shares no code with package plan.
+// firstRanked returns the owner of an address in a cluster without faults. It shares no code with
+// package plan.
 func (w *world) firstRanked(s *service) (first *node) {
 	if home := s.homes.Of(s.address); home != "" && !w.oldSpeakerRuns() {
 		return w.named(home)

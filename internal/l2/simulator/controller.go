@@ -25,7 +25,8 @@ type controller struct {
 // reportLife is how long the controller believes an unchanged report.
 const reportLife = 70 * time.Second
 
-// syncReport lets a speaker write its report, if it reaches the API server. After an outage, it first has to connect again.
+// syncReport lets a speaker write its report, if it reaches the API server. After an outage, it
+// first has to connect again.
 func (w *world) syncReport(s *speaker) {
 	if s.reporting || s.old || !s.runs() || slices.Equal(s.machine.Status().Silences, w.reports[s.node.name]) {
 		return
@@ -96,7 +97,8 @@ func (w *world) recordSilence() {
 // forever is later than the end of any scenario.
 const forever = 1000 * time.Hour
 
-// checkRemoval checks that the pods of a node that loses power are taken out in time, if enough other speakers are there to report it.
+// checkRemoval checks that the pods of a node that loses power are taken out in time, if enough
+// other speakers are there to report it.
 func (w *world) checkRemoval(n *node, o failover) {
 	w.tally.PowerCuts++
 	w.ifUnchanged(o.promise+400*ms, func() {

@@ -41,8 +41,8 @@ type finding struct {
 	to *node
 }
 
-// exemption is a fact that no speaker can know, or a rule that the manual states. The page "Guarantees and limits" lists by symptom what users
-// see of each, so change that table with this one.
+// exemption is a fact that no speaker can know, or a rule that the manual states. The page
+// "Guarantees and limits" lists by symptom what users see of each, so change that table with this one.
 type exemption struct {
 	// name appears in the story and in the Tally.
 	name string
@@ -54,35 +54,44 @@ type exemption struct {
 
 // exemptions is the only place that lets a failed check pass. The first one that applies is counted.
 var exemptions = []exemption{
-	// Nothing shows where the fault is: a check fails on all candidates, nobody answers pings on a port that is back, or gossip fails for all nodes
-	// while the configuration changes. Clients wait until a witness is back; for a port, at most 37 s. Each of two nodes takes the other for dead if
-	// only their gossip fails, and connections can break.
+	// Nothing shows where the fault is: a check fails on all candidates, nobody answers pings on a
+	// port that is back, or gossip fails for all nodes while the configuration changes. Clients
+	// wait until a witness is back; for a port, at most 37 s. Each of two nodes takes the other for
+	// dead if only their gossip fails, and connections can break.
 	{"no witness", outage | brokenConnection, (*world).lacksWitness},
-	// A speaker that starts during a fault cannot know that a check or a switch port used to work. Clients wait for the repair.
+	// A speaker that starts during a fault cannot know that a check or a switch port used to work.
+	// Clients wait for the repair.
 	{"new observer", outage, (*world).missedOnset},
-	// All speakers elect as the older one does. It knows no checks and no interface without an address, so these faults move no address.
-	// It does not tell which clients it has, so connections can break until 8 s after the last such speaker.
+	// All speakers elect as the older one does. It knows no checks and no interface without an
+	// address, so these faults move no address. It does not tell which clients it has, so
+	// connections can break until 8 s after the last such speaker.
 	{"older speaker", outage | twoOwners | brokenConnection | lateRemoval, (*world).olderSpeakerMatters},
-	// A node has had no speaker for 30 s, or NetworkUnavailable for 40 s and a failed check of its pod network. Or no node was permitted to
-	// announce the address. The node's connections break, although it may still forward.
+	// A node has had no speaker for 30 s, or NetworkUnavailable for 40 s and a failed check of its
+	// pod network. Or no node was permitted to announce the address. The node's connections break,
+	// although it may still forward.
 	{"given up", brokenConnection, (*world).wasGivenUp},
-	// Clients have to leave a terminating pod on one node while others still use another node. A gratuitous ARP moves all clients of an address,
-	// so the connections through both nodes break.
+	// Clients have to leave a terminating pod on one node while others still use another node. A
+	// gratuitous ARP moves all clients of an address, so the connections through both nodes break.
 	{"shared burst", brokenConnection, (*world).sharesBurst},
-	// Two nodes of a moving address have no speaker, and another node can answer for only one of them. If no speaker was left, nobody knows which
-	// nodes have clients. Connections can break for 8 s, and at a further restart within the drain time. Clients of a pod that has ended meanwhile
-	// wait as after several faults, counted from the start of the first speaker.
+	// Two nodes of a moving address have no speaker, and another node can answer for only one of
+	// them. If no speaker was left, nobody knows which nodes have clients. Connections can break
+	// for 8 s, and at a further restart within the drain time. Clients of a pod that has ended
+	// meanwhile wait as after several faults, counted from the start of the first speaker.
 	{"absent speakers", brokenConnection | wrongEntry, (*world).speakersWereAbsent},
-	// A node that was cut off takes the others for dead, and learns of its return only from the next ping. Connections can break for 150 ms,
-	// or for 0.7 s on an IPv4 interface without an address.
+	// A node that was cut off takes the others for dead, and learns of its return only from the
+	// next ping. Connections can break for 150 ms, or for 0.7 s on an IPv4 interface without an
+	// address.
 	{"blind return", brokenConnection, (*world).returnsBlindly},
-	// A firewall drops pings, and no third node or speaker can show that the node works. Until pings pass again, two nodes may answer for an address,
-	// and the pods of a working node may be marked. A node whose silence was no death is reported up to 32 s late the next time.
+	// A firewall drops pings, and no third node or speaker can show that the node works. Until
+	// pings pass again, two nodes may answer for an address, and the pods of a working node may be
+	// marked. A node whose silence was no death is reported up to 32 s late the next time.
 	{"unreliable pings", twoOwners | wrongRemoval | lateRemoval, (*world).pingsMislead},
-	// With IPv6 in a second network or on an interface without an address, only a node's speaker can tell its MAC address. Until 12 s after it has,
-	// the others report no conflict there, or report that node as another machine.
+	// With IPv6 in a second network or on an interface without an address, only a node's speaker
+	// can tell its MAC address. Until 12 s after it has, the others report no conflict there, or
+	// report that node as another machine.
 	{"unidentified node", wrongConflict, (*world).nodeIsUnidentified},
-	// The switch port of a node fails around the time of its probe. The probe misses a used address, or takes a router with proxy ARP for its user.
+	// The switch port of a node fails around the time of its probe. The probe misses a used
+	// address, or takes a router with proxy ARP for its user.
 	{"interrupted probe", wrongProbe, (*world).probeWasInterrupted},
 }
 
@@ -99,7 +108,8 @@ func (w *world) report(f finding, format string, args ...any) {
 	w.violate(f.invariant, "%s", what)
 }
 
-// noticeTime is how long speakers may go on acting on a fault that is over: a check, gossip, or the first frames of a burst.
+// noticeTime is how long speakers may go on acting on a fault that is over: a check, gossip, or the
+// first frames of a burst.
 const noticeTime = 2 * time.Second
 
 // justHit reports whether a fault of this kind lasts, or has just ended.
@@ -107,20 +117,23 @@ func (w *world) justHit(n *node, kind int) bool {
 	return w.now < w.hitUntil[n.index][kind]-afterTime+noticeTime
 }
 
-// wasGivenUp reports whether a working node has lost its clients by a rule: it has had no speaker for the restart time, it has had the condition
-// NetworkUnavailable for its grace, or no node was permitted to announce the address.
+// wasGivenUp reports whether a working node has lost its clients by a rule: it has had no speaker
+// for the restart time, it has had the condition NetworkUnavailable for its grace, or no node was
+// permitted to announce the address.
 func (w *world) wasGivenUp(f finding) bool {
 	wasUnowned := w.now < w.unowned[f.service.index].ended+afterTime
 	return w.justHit(f.node, hitExpired) || w.justHit(f.node, hitUnavailable) || wasUnowned
 }
 
-// sharesBurst reports whether clients have just had to leave a terminating pod on another node. One burst moves the clients of all nodes.
+// sharesBurst reports whether clients have just had to leave a terminating pod on another node. One
+// burst moves the clients of all nodes.
 func (w *world) sharesBurst(f finding) bool {
 	return f.service.local && slices.ContainsFunc(w.nodes, func(n *node) bool { return w.justHit(n, hitLocal) })
 }
 
-// speakersWereAbsent reports whether the client's node and another one have just been without a speaker. An owner can stand in for only one node.
-// If no speaker was left, nobody knows who has clients.
+// speakersWereAbsent reports whether the client's node and another one have just been without a
+// speaker. An owner can stand in for only one node. If no speaker was left, nobody knows who has
+// clients.
 func (w *world) speakersWereAbsent(f finding) bool {
 	forgotWithin := func(d time.Duration) bool { return w.forgotAt > ready && w.now < w.forgotAt+d }
 	if f.kind == wrongEntry {
@@ -131,8 +144,8 @@ func (w *world) speakersWereAbsent(f finding) bool {
 	return wasAbsent(f.node) && (anotherWas || forgotWithin(w.refreshTime())) || forgotWithin(afterTime)
 }
 
-// returnsBlindly reports whether the frames of the node that takes a client have only just begun to arrive again. It cannot know that until
-// somebody answers its pings.
+// returnsBlindly reports whether the frames of the node that takes a client have only just begun to
+// arrive again. It cannot know that until somebody answers its pings.
 func (w *world) returnsBlindly(f finding) bool {
 	blind := 3 * interval
 	if w.pingsByARP() {
@@ -141,7 +154,8 @@ func (w *world) returnsBlindly(f finding) bool {
 	return w.now < f.to.returnedAt+blind
 }
 
-// olderSpeakerMatters reports whether an older speaker runs. It does not tell whose clients it has, and elects without the signs of the nodes.
+// olderSpeakerMatters reports whether an older speaker runs. It does not tell whose clients it has,
+// and elects without the signs of the nodes.
 func (w *world) olderSpeakerMatters(f finding) bool {
 	if f.kind == brokenConnection {
 		return w.now < w.oldSpeakers.ended+afterTime

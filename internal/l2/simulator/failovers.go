@@ -76,8 +76,9 @@ func (w *world) hasClients(n *node, s *service) bool {
 	return slices.ContainsFunc(w.clients, func(c *client) bool { return w.nodeWith(c.cache[s.index].mac) == n })
 }
 
-// promise returns the time within which the clients have to leave a node. It is longer with a pause tolerance, with fewer than two other
-// nodes to compare, and if a port fails whose pings are ARP frames.
+// promise returns the time within which the clients have to leave a node. It is longer with a pause
+// tolerance, with fewer than two other nodes to compare, and if a port fails whose pings are ARP
+// frames.
 func (w *world) promise(n *node, f Fault) time.Duration {
 	others := 0
 	tolerance := w.Tolerance

@@ -12,7 +12,8 @@ type Kind int
 const (
 	PowerCut Kind = iota
 	Shutdown
-	// CablePulled: if Other/2 is odd, spanning tree blocks the port for a while after the cable is back.
+	// CablePulled: if Other/2 is odd, spanning tree blocks the port for a while after the cable is
+	// back.
 	CablePulled
 	PortBlocked
 	// SwitchFails: if Other/2 is odd, the ports keep their carrier.
@@ -48,12 +49,14 @@ const (
 	// APILost hits all nodes if Other is a multiple of 3.
 	APILost
 	TunnelBlocked
-	// AddressToggled removes the spare address of a Service, or adds it. Generate draws only the kinds before this one.
+	// AddressToggled removes the spare address of a Service, or adds it. Generate draws only the
+	// kinds before this one.
 	AddressToggled
 	kinds
 )
 
-// description says how long a kind of fault can last, and how to inject it. A fault returns its repair, or nil if it is not possible right now.
+// description says how long a kind of fault can last, and how to inject it. A fault returns its
+// repair, or nil if it is not possible right now.
 type description struct {
 	// name stands for the kind in scenario files.
 	name string

@@ -7,7 +7,8 @@ import (
 
 // programs is the state of what a node needs besides its links, in order to bring packets to pods.
 type programs struct {
-	// rules holds the pods of each Service as kube-proxy last saw them. It is nil from a boot until kube-proxy has written its rules.
+	// rules holds the pods of each Service as kube-proxy last saw them. It is nil from a boot until
+	// kube-proxy has written its rules.
 	rules [maxAddresses][]pod
 	// proxyStarted means that kube-proxy has started since the boot. It starts with the first
 	// speaker.
@@ -65,7 +66,8 @@ func (w *world) syncRules(n *node) {
 	}
 }
 
-// forwards reports whether all clients that send their packets to a node reach a pod. Dead pods are a matter for invariant 7.
+// forwards reports whether all clients that send their packets to a node reach a pod. Dead pods are
+// a matter for invariant 7.
 func (w *world) forwards(n *node, s *service) bool {
 	p := s.pods[n.index]
 	hasPod := !s.local || p.serving && !p.pending

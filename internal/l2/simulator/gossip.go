@@ -58,7 +58,8 @@ func reportFor(reader, writer *speaker) liveness.Metadata {
 	return r
 }
 
-// drawChange returns what a speaker is about to notice about another node's speaker, and draws the delay.
+// drawChange returns what a speaker is about to notice about another node's speaker, and draws the
+// delay.
 func (w *world) drawChange(s *speaker, n *node) (change, time.Duration) {
 	if n == s.node || !s.runs() {
 		return nothing, 0
@@ -105,7 +106,8 @@ func (w *world) syncGossip(s *speaker) {
 	s.searching = false
 }
 
-// notice tells a speaker the present state of another node's speaker. If it finds that speaker, the other one finds it, too.
+// notice tells a speaker the present state of another node's speaker. If it finds that speaker, the
+// other one finds it, too.
 func (w *world) notice(s *speaker, n *node) {
 	m := &s.members[n.index]
 	m.pending = nothing

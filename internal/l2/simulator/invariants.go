@@ -61,7 +61,8 @@ type checker struct {
 	// pausedUntil is the end of the last pause of any node. A pause within a second of it is not
 	// tolerated.
 	pausedUntil time.Duration
-	// degraded says for each address and node whether the node was degraded after the last change of the world.
+	// degraded says for each address and node whether the node was degraded after the last change
+	// of the world.
 	degraded [maxAddresses][maxNodes]bool
 	// unowned is the last period for each address in which no speaker was permitted to announce it.
 	unowned [maxAddresses]period
@@ -78,7 +79,8 @@ const (
 	hitLocal
 	// hitCluster affects only the other Services.
 	hitCluster
-	// The node works, but has been without a speaker for the restart time, drops pings, or has had NetworkUnavailable for its grace.
+	// The node works, but has been without a speaker for the restart time, drops pings, or has had
+	// NetworkUnavailable for its grace.
 	hitExpired
 	hitFiltered
 	hitUnavailable
@@ -174,14 +176,15 @@ func (s *service) hitKind() int {
 	return hitCluster
 }
 
-// hasFailed reports whether a node has just been silent beyond its pause tolerance, or has failed the clients of a Service.
+// hasFailed reports whether a node has just been silent beyond its pause tolerance, or has failed
+// the clients of a Service.
 func (w *world) hasFailed(n *node, s *service) bool {
 	until := &w.hitUntil[n.index]
 	return w.now < max(until[hitAll], until[s.hitKind()])
 }
 
-// checkConditionIsRefuted checks that a node whose pod network shows no fault keeps its clients beyond the grace of the condition NetworkUnavailable, if
-// nothing else happens.
+// checkConditionIsRefuted checks that a node whose pod network shows no fault keeps its clients
+// beyond the grace of the condition NetworkUnavailable, if nothing else happens.
 func (w *world) checkConditionIsRefuted(n *node) {
 	since := w.now
 	w.after(fitness.NetworkGrace-time.Second, func() {
@@ -197,7 +200,8 @@ func (w *world) checkConditionIsRefuted(n *node) {
 	})
 }
 
-// checkBlockedPort checks invariant 6 for a node whose cable is back, while spanning tree blocks its port.
+// checkBlockedPort checks invariant 6 for a node whose cable is back, while spanning tree blocks
+// its port.
 func (w *world) checkBlockedPort(n *node) {
 	back := w.now
 	w.after(2*time.Second, func() {
@@ -223,7 +227,8 @@ func (w *world) checkTermination(s *service, from, to *node) {
 	})
 }
 
-// mustKnowItIsCutOff reports whether a node that has lost only the link to the clients has had the time and the witnesses to notice that.
+// mustKnowItIsCutOff reports whether a node that has lost only the link to the clients has had the
+// time and the witnesses to notice that.
 func (w *world) mustKnowItIsCutOff(n *node) bool {
 	lostOnlyClients := w.reachesHosts(n, 0) && !w.reachesHosts(n, w.clientLink())
 	hadTime := w.alone && w.now > w.changedAt+2*time.Second
@@ -243,7 +248,8 @@ func (w *world) checkServices() {
 	}
 }
 
-// handoverTime is how long the previous owner and the next one may both answer, with a late timer. A check can cause a move at any time.
+// handoverTime is how long the previous owner and the next one may both answer, with a late timer.
+// A check can cause a move at any time.
 const handoverTime = 2500 * ms
 
 func (w *world) checkOneOwner(s *service) {
@@ -283,7 +289,8 @@ func (w *world) checkClients(s *service) {
 	}
 }
 
-// mustKnowSwitchFailed reports whether only the switch of the clients has failed, and all speakers can notice that.
+// mustKnowSwitchFailed reports whether only the switch of the clients has failed, and all speakers
+// can notice that.
 func (w *world) mustKnowSwitchFailed() bool {
 	link := w.clientLink()
 	if link == 0 || !w.alone || w.oldSpeakerRuns() {

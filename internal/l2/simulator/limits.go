@@ -48,21 +48,25 @@ func (w *world) lacksWitness(f finding) bool {
 	return w.checkLacksWitness(f) || w.hasUnsureCandidates(f) || w.hasMissedChange()
 }
 
-// missedOnset reports whether a speaker that has to notice the fault has started during it. It cannot know what used to work.
+// missedOnset reports whether a speaker that has to notice the fault has started during it. It
+// cannot know what used to work.
 func (w *world) missedOnset(f finding) bool { return w.missedOnsetOfCheck(f) || w.hasUntriedPath() }
 
-// hasUnsureCandidates reports whether nobody has answered the pings of any candidate since its link failed.
+// hasUnsureCandidates reports whether nobody has answered the pings of any candidate since its link
+// failed.
 func (w *world) hasUnsureCandidates(f finding) bool {
 	isSure := func(n *node) bool { return !n.unsure && w.isCandidate(n, f.service) }
 	return w.hasCandidate(f.service) && !slices.ContainsFunc(w.nodes, isSure)
 }
 
-// hasMissedChange reports whether something has changed while gossip worked nowhere, and some node is not back yet.
+// hasMissedChange reports whether something has changed while gossip worked nowhere, and some node
+// is not back yet.
 func (w *world) hasMissedChange() bool {
 	return w.clientLink() != 0 && slices.ContainsFunc(w.nodes, func(n *node) bool { return n.missedChange })
 }
 
-// hasUntriedPath reports whether a port drops all frames, and the speakers at the ends of some path have never seen it work. It may have a firewall.
+// hasUntriedPath reports whether a port drops all frames, and the speakers at the ends of some path
+// have never seen it work. It may have a firewall.
 func (w *world) hasUntriedPath() bool {
 	link := w.clientLink()
 	return link != 0 && slices.ContainsFunc(w.nodes, func(n *node) bool {
@@ -71,7 +75,8 @@ func (w *world) hasUntriedPath() bool {
 	})
 }
 
-// olderSpeakerCannotSee reports whether a fault is one that an older speaker does not know. All speakers have to elect as it does.
+// olderSpeakerCannotSee reports whether a fault is one that an older speaker does not know. All
+// speakers have to elect as it does.
 func (w *world) olderSpeakerCannotSee(f finding) bool {
 	isEligible := func(n *node) bool { return w.isCandidate(n, f.service) && !w.objects[n.index].NetworkUnavailable }
 	isCutOff := func(n *node) bool { return !n.off && !w.reachesHosts(n, w.clientLink()) }
@@ -79,7 +84,8 @@ func (w *world) olderSpeakerCannotSee(f finding) bool {
 	return onPlainLink || w.isAboutPrograms(f) || w.viewsDiffer(f.service) || !slices.ContainsFunc(w.nodes, isEligible)
 }
 
-// isAboutPrograms reports whether clients are sent to a node whose links work, but whose programs fail them, or do not know of its pod's end.
+// isAboutPrograms reports whether clients are sent to a node whose links work, but whose programs
+// fail them, or do not know of its pod's end.
 func (w *world) isAboutPrograms(f finding) bool {
 	n := f.node
 	if n == nil || !w.reachesHosts(n, w.clientLink()) {
@@ -93,7 +99,8 @@ func (w *world) viewsDiffer(svc *service) bool {
 	return slices.ContainsFunc(w.nodes, func(n *node) bool { return w.hasStaleView(n, svc) })
 }
 
-// hasStaleView reports whether the speaker of a node has lost the API server, and has missed a change that concerns a Service.
+// hasStaleView reports whether the speaker of a node has lost the API server, and has missed a
+// change that concerns a Service.
 func (w *world) hasStaleView(n *node, svc *service) bool {
 	s := n.speaker
 	return n.apiLost > 0 && s != nil && (s.version != w.version || s.serviceVersions[svc.id] != svc.version)
@@ -114,7 +121,8 @@ func (w *world) culprits(f finding) []*node {
 	return out
 }
 
-// checkLacksWitness reports whether a check that fails works steadily on no other node that could take over. The fault may then be a common one.
+// checkLacksWitness reports whether a check that fails works steadily on no other node that could
+// take over. The fault may then be a common one.
 func (w *world) checkLacksWitness(f finding) bool {
 	witnessed := func(check func(fitness.Signs) fitness.Evidence) bool {
 		return slices.ContainsFunc(w.nodes, func(n *node) bool { return w.isCandidate(n, f.service) && check(n.speaker.signs) == fitness.Works })
@@ -141,8 +149,8 @@ func (w *world) podNetworkWorks() bool {
 	return count > 1
 }
 
-// missedOnsetOfCheck reports whether the speaker of the failing node, or of a candidate, has started during the fault.
-// It cannot know whether the check ever worked, or what has changed since.
+// missedOnsetOfCheck reports whether the speaker of the failing node, or of a candidate, has
+// started during the fault. It cannot know whether the check ever worked, or what has changed since.
 func (w *world) missedOnsetOfCheck(f finding) bool {
 	began := func(culprit *node) bool {
 		return slices.ContainsFunc(w.nodes, func(n *node) bool {
@@ -158,8 +166,9 @@ func (w *world) missedOnsetOfCheck(f finding) bool {
 	return w.isAboutPrograms(f) && !isLate && slices.ContainsFunc(w.culprits(f), began)
 }
 
-// pingsMislead reports whether pings cannot be trusted to tell a dead node. One of two nodes that drops pings looks dead, unless its speaker can
-// refute that. And the report about a node is delayed if its earlier silence has turned out to be no death.
+// pingsMislead reports whether pings cannot be trusted to tell a dead node. One of two nodes that
+// drops pings looks dead, unless its speaker can refute that. And the report about a node is
+// delayed if its earlier silence has turned out to be no death.
 func (w *world) pingsMislead(f finding) bool {
 	switch f.kind {
 	case lateRemoval:
@@ -174,7 +183,8 @@ func (w *world) pingsMislead(f finding) bool {
 	return w.Lossy && w.filtered != nil || w.now < max(until[hitFiltered], until[hitAll])
 }
 
-// nodeIsUnidentified reports whether a speaker has not been told the MAC address of some node, or only a moment ago. NDP cannot show which node has it.
+// nodeIsUnidentified reports whether a speaker has not been told the MAC address of some node, or
+// only a moment ago. NDP cannot show which node has it.
 func (w *world) nodeIsUnidentified(f finding) bool {
 	const inquiryTime = 12 * time.Second
 	link := w.clientLink()
@@ -183,14 +193,16 @@ func (w *world) nodeIsUnidentified(f finding) bool {
 	return w.IPv6 && link != 0 && (slices.ContainsFunc(w.nodes, isUntold) || w.now < s.toldAt+inquiryTime)
 }
 
-// probeWasInterrupted reports whether the link of a probe has dropped frames during it. A speaker needs a moment to notice that.
+// probeWasInterrupted reports whether the link of a probe has dropped frames during it. A speaker
+// needs a moment to notice that.
 func (w *world) probeWasInterrupted(f finding) bool {
 	n := f.node
 	justChanged := n.conditionAt >= n.speaker.askedAt && w.now < n.conditionAt+3*time.Second
 	return justChanged || !w.reachesHosts(n, w.clientLink())
 }
 
-// met reports whether the speaker of a node has run together with a speaker of another node before some time.
+// met reports whether the speaker of a node has run together with a speaker of another node before
+// some time.
 func (n *node) met(o *node, before time.Duration) bool {
 	if o.speaker == nil || o.speaker.began > before-time.Second {
 		before = min(before, o.stoppedAt)

@@ -11,9 +11,11 @@ import (
 // Price is what the clients have paid. No promise and no exemption changes it, so it can compare
 // two versions of the code.
 type Price struct {
-	// Broken counts the connections that have broken through a working node, before the end of the drain time.
+	// Broken counts the connections that have broken through a working node, before the end of the
+	// drain time.
 	Broken int
-	// Dark sums up the time for which a client had no service at an address that some node could have served.
+	// Dark sums up the time for which a client had no service at an address that some node could
+	// have served.
 	Dark time.Duration
 }
 
@@ -31,7 +33,8 @@ func (p Prices) String() string {
 	return out.String()
 }
 
-// darkness says how many clients have been without service since a time. A client counts once for each address.
+// darkness says how many clients have been without service since a time. A client counts once for
+// each address.
 type darkness struct {
 	// clients counts those without service at an address that has a candidate.
 	clients int
@@ -62,9 +65,11 @@ func (w *world) leadsToPod(mac lb.MAC, s *service) bool {
 
 // drains records for one address how long each node has had to finish its connections.
 type drains struct {
-	// since holds the time for each node at which it began to give out its MAC address, or was last the only one to do so.
+	// since holds the time for each node at which it began to give out its MAC address, or was last
+	// the only one to do so.
 	since [maxNodes]time.Duration
-	// endedAt holds the last time for each node at which its drain time was over. Other speakers learn of a new move a moment later.
+	// endedAt holds the last time for each node at which its drain time was over. Other speakers
+	// learn of a new move a moment later.
 	endedAt [maxNodes]time.Duration
 	// givers has a bit for each node that gives out its own MAC address now.
 	givers uint
@@ -102,7 +107,8 @@ func (w *world) giversOf(s *service) (givers uint) {
 	return givers
 }
 
-// recordBreak has to be called when a client with an open connection gets the MAC address of another node. "from" is nil if no node has the old one.
+// recordBreak has to be called when a client with an open connection gets the MAC address of
+// another node. "from" is nil if no node has the old one.
 func (w *world) recordBreak(c *client, s *service, from, to *node) {
 	w.recordFacts()
 	w.tally.Breaks++

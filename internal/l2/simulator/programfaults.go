@@ -7,7 +7,8 @@ import (
 	"github.com/herald-lb/herald/internal/fitness"
 )
 
-// None of the faults in this file gives a reason to move clients by itself. That takes a node that is degraded: see world.isDegraded.
+// None of the faults in this file gives a reason to move clients by itself. That takes a node that
+// is degraded: see world.isDegraded.
 
 // stopProxy stops kube-proxy. Its rules stay in the kernel.
 func (w *world) stopProxy(n *node, _ Fault) func() {

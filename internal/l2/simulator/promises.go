@@ -8,7 +8,8 @@ type situation int
 const (
 	// planned: drains, rollouts and restarts of speakers. No connection breaks.
 	planned situation = iota
-	// oneFault: clients are served within the failover times. Connections through a working node stay open.
+	// oneFault: clients are served within the failover times. Connections through a working node
+	// stay open.
 	oneFault
 	// severalFaults also stands for a fault during a planned move. Open connections may break.
 	severalFaults
@@ -18,17 +19,21 @@ func (s situation) String() string {
 	return [...]string{"planned changes", "one fault", "several faults"}[s]
 }
 
-// The times within which clients are served, from the last change of the world. The pause tolerance is added to each.
+// The times within which clients are served, from the last change of the world. The pause tolerance
+// is added to each.
 const (
-	// settleTime covers gossip, the recovery of a link, and a burst. In any situation, the check for one owner begins after it.
+	// settleTime covers gossip, the recovery of a link, and a burst. In any situation, the check
+	// for one owner begins after it.
 	settleTime = 5500 * ms
-	// patienceTime applies if only a check can show the fault. Acting at once would turn each hiccup into broken connections.
+	// patienceTime applies if only a check can show the fault. Acting at once would turn each
+	// hiccup into broken connections.
 	patienceTime = checkInterval + apiPatience + 3*time.Second
 	// recoveryTime applies to new clients after several faults.
 	recoveryTime = restartTime + settleTime
 )
 
-// refreshTime is the time for clients with a cached MAC address after several faults. It includes a drain and the periodic refresh.
+// refreshTime is the time for clients with a cached MAC address after several faults. It includes a
+// drain and the periodic refresh.
 func (w *world) refreshTime() time.Duration { return recoveryTime + w.drainTime + 2*time.Second }
 
 // episode counts what has happened since the cluster was last calm.

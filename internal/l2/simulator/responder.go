@@ -9,8 +9,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// responder does what package responder does on the link of the clients. The periodic refresh would hide a missing burst, so it comes only
-// at the last promised time.
+// responder does what package responder does on the link of the clients. The periodic refresh would
+// hide a missing burst, so it comes only at the last promised time.
 type responder struct {
 	// table has an entry for each Service. The address is invalid if the speaker does not answer.
 	table [maxAddresses]lb.Announcement
@@ -106,7 +106,8 @@ func (w *world) burst(s *speaker, svc *service) {
 	w.whenAwake(s, 0, next)
 }
 
-// macFor returns the MAC address that a speaker gives out for a Service. The result "known" is false if that is the unknown address of another node.
+// macFor returns the MAC address that a speaker gives out for a Service. The result "known" is
+// false if that is the unknown address of another node.
 func (w *world) macFor(s *speaker, svc *service) (mac lb.MAC, known bool) {
 	link := w.clientLink()
 	absent := s.table[svc.index].StandInFor

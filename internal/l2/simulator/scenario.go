@@ -56,7 +56,8 @@ type Scenario struct {
 	Shared bool
 	// LongDrain makes the drain time longer than the grace of NetworkUnavailable, as it is by default.
 	LongDrain bool
-	// Services describes the Service with externalTrafficPolicy Cluster, and the local one. If it is empty, Seed determines them.
+	// Services describes the Service with externalTrafficPolicy Cluster, and the local one. If it
+	// is empty, Seed determines them.
 	Services []Placement
 	// Several gives one of the Services more addresses.
 	Several Several `json:",omitempty"`
@@ -104,7 +105,8 @@ type Fault struct {
 	Other int
 }
 
-// Generate returns the scenario of a seed. In most, faults come in groups that overlap. The others are for the other rows of the promises.
+// Generate returns the scenario of a seed. In most, faults come in groups that overlap. The others
+// are for the other rows of the promises.
 func Generate(seed uint64) Scenario {
 	r := rand.New(rand.NewPCG(seed, 0))
 	s := Scenario{Seed: seed, Nodes: 2 + r.IntN(4), Topology: Topology(r.IntN(4) % 3), Gateway: r.IntN(2) == 0, Lossy: r.IntN(16) == 0}
@@ -202,7 +204,8 @@ func (s Scenario) nextFault(r *rand.Rand) Fault {
 	return f
 }
 
-// steadyAfter returns the first time from this one on at which the faults of nodes, links and speakers so far are over.
+// steadyAfter returns the first time from this one on at which the faults of nodes, links and
+// speakers so far are over.
 func (s Scenario) steadyAfter(at time.Duration) time.Duration {
 	for _, f := range s.Faults {
 		ofSpeaker := f.Kind >= SpeakerCrashes && f.Kind <= AllRestart
@@ -219,7 +222,8 @@ func between(r *rand.Rand, low, high time.Duration) time.Duration {
 
 // Shrink returns a smaller scenario that violates the same invariant.
 func Shrink(s Scenario, invariant int) Scenario {
-	// After a success, the same position in the list has the next change. A whole round without a success ends the search.
+	// After a success, the same position in the list has the next change. A whole round without a
+	// success ends the search.
 	for next, failures := 0, 0; failures < len(s.smaller()); {
 		smaller := s.smaller()
 		next %= len(smaller)

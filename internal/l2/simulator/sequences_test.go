@@ -52,7 +52,8 @@ func TestEverydaySequences(t *testing.T) {
 	}
 }
 
-// replay runs a scenario with different ranks, IP families and hosts. Only the named exemptions may be needed.
+// replay runs a scenario with different ranks, IP families and hosts. Only the named exemptions may
+// be needed.
 func replay(t *testing.T, s Scenario, allowed ...string) {
 	t.Helper()
 	var tally Tally
@@ -132,7 +133,8 @@ func TestASeedReplaysExactly(t *testing.T) {
 	}
 }
 
-// Two nodes that cannot ping each other or a host wait for their switch ports. Only Strict counts that as a violation.
+// Two nodes that cannot ping each other or a host wait for their switch ports. Only Strict counts
+// that as a violation.
 func TestShrinkKeepsOnlyTheFaultsThatMatter(t *testing.T) {
 	s := Scenario{Nodes: 2, Strict: true, Faults: []Fault{
 		{0, 5 * second, Cordon, 0, 0}, {10 * second, 3 * second, SwitchFails, 0, 0}, {11 * second, 30 * second, PingsDropped, 0, 1}, {50 * second, 0, NewMAC, 1, 0},

@@ -12,7 +12,8 @@ import (
 // Several says which Service has several addresses.
 type Several int
 
-// That Service has three addresses with clients, and a spare one without, which the fault AddressToggled adds and removes.
+// That Service has three addresses with clients, and a spare one without, which the fault
+// AddressToggled adds and removes.
 const (
 	OneAddressEach Several = iota
 	SeveralForCluster
@@ -27,7 +28,8 @@ const (
 	homesPause = time.Second
 )
 
-// WithSeveralAddresses returns the scenario with several addresses for one of its Services. Some addresses come and go between the faults.
+// WithSeveralAddresses returns the scenario with several addresses for one of its Services. Some
+// addresses come and go between the faults.
 func (s Scenario) WithSeveralAddresses() Scenario {
 	r := rand.New(rand.NewPCG(s.Seed, 6))
 	s.Several = SeveralForCluster + Several(r.IntN(2))

@@ -28,7 +28,8 @@ type checks struct {
 	signs fitness.Signs
 	// checking means that the next check has a timer.
 	checking bool
-	// proven says for each node whether it has answered through the pod network, and has not been away since.
+	// proven says for each node whether it has answered through the pod network, and has not been
+	// away since.
 	proven [maxNodes]bool
 }
 
@@ -40,7 +41,8 @@ func newChecks() checks {
 	}
 }
 
-// syncChecks has to be called after each change of the world. Checks run only while their results can change the evidence.
+// syncChecks has to be called after each change of the world. Checks run only while their results
+// can change the evidence.
 func (w *world) syncChecks(s *speaker) {
 	if s.checking {
 		return
@@ -83,7 +85,8 @@ func (w *world) check(s *speaker) {
 	}
 }
 
-// checkPodNetwork judges as package podnetwork does: one silent node counts only if it has answered before.
+// checkPodNetwork judges as package podnetwork does: one silent node counts only if it has answered
+// before.
 func (w *world) checkPodNetwork(s *speaker, now time.Duration) {
 	n := s.node
 	reached := false

@@ -20,8 +20,8 @@ var (
 	store   = flag.String("store", "", "store each shrunk violation as a scenario file in this directory")
 )
 
-// A scenario needs little memory, so the default setting would spend a quarter of the time on collecting garbage. Doing that on a second
-// core costs more than it saves.
+// A scenario needs little memory, so the default setting would spend a quarter of the time on
+// collecting garbage. Doing that on a second core costs more than it saves.
 func TestMain(m *testing.M) {
 	runtime.GOMAXPROCS(1)
 	debug.SetGCPercent(800)
@@ -70,7 +70,8 @@ func load(t *testing.T, path string) (s Scenario) {
 	return s
 }
 
-// Each file once violated an invariant. Any change of the code shifts the delays of its seed, so it runs with the next seeds, too.
+// Each file once violated an invariant. Any change of the code shifts the delays of its seed, so it
+// runs with the next seeds, too.
 func TestStoredScenarios(t *testing.T) {
 	paths, err := filepath.Glob("testdata/*.json")
 	if err != nil || len(paths) == 0 {

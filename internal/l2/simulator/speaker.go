@@ -40,7 +40,8 @@ type speaker struct {
 	wake time.Duration
 	// repeats counts the steps in a row that asked for another step at once.
 	repeats int
-	// busyUntil is the time until which timers are punctual, because this speaker has received something.
+	// busyUntil is the time until which timers are punctual, because this speaker has received
+	// something.
 	busyUntil time.Duration
 
 	// links are the node's links as of the last event Links.
@@ -117,7 +118,8 @@ func (w *world) startSpeaker(n *node, delay time.Duration) {
 	})
 }
 
-// stopSpeaker ends the process of a speaker. Its successor starts after the given time, unless the node is off.
+// stopSpeaker ends the process of a speaker. Its successor starts after the given time, unless the
+// node is off.
 func (w *world) stopSpeaker(n *node, successor time.Duration) {
 	if s := n.speaker; s != nil {
 		w.speakerEnds(s)
@@ -244,7 +246,8 @@ func (w *world) tellActions(n *node, a *ownership.Actions) {
 	}
 }
 
-// lateness returns the shortest pause of a speaker, depending on the time since the last change of the world.
+// lateness returns the shortest pause of a speaker, depending on the time since the last change of
+// the world.
 func lateness(calm time.Duration) time.Duration {
 	switch {
 	case calm < 150*ms:

@@ -10,13 +10,15 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// strangers are the machines outside the cluster that answer ARP. The clients ignore them: no load balancer can serve an address that two machines use.
+// strangers are the machines outside the cluster that answer ARP. The clients ignore them: no load
+// balancer can serve an address that two machines use.
 type strangers struct {
 	// chance is separate, so that these machines change no other delay or loss.
 	chance *rand.Rand
 	// intruded means that the stranger has the address of the first Service.
 	intruded bool
-	// missed holds the addresses for which its last answer was lost. The next one is not: no protocol could help if all were.
+	// missed holds the addresses for which its last answer was lost. The next one is not: no
+	// protocol could help if all were.
 	missed map[netip.Addr]bool
 	// requests counts the controller's requests for probes, and is the ID of the last.
 	requests uint64
@@ -179,7 +181,8 @@ func (w *world) checkAlarms(s *speaker) {
 	}
 }
 
-// checkConflictIsReported checks the second half of invariant 9. The owner may need two of its periodic queries.
+// checkConflictIsReported checks the second half of invariant 9. The owner may need two of its
+// periodic queries.
 func (w *world) checkConflictIsReported() {
 	if !w.Stranger || w.violation != nil {
 		return

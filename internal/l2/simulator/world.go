@@ -101,7 +101,8 @@ type node struct {
 	hadSpeaker bool
 	// unsure means that the node cannot know whether its link to the clients works again.
 	unsure bool
-	// missedChange means that the node has been without gossip since a change that no two speakers could talk about.
+	// missedChange means that the node has been without gossip since a change that no two speakers
+	// could talk about.
 	missedChange bool
 	// cutSince is the time since which that link has dropped all frames, or 0.
 	cutSince time.Duration
@@ -206,7 +207,8 @@ func (w *world) runWhile(goesOn func() bool) {
 	}
 }
 
-// after runs a function after a delay. Functions for the same time run in the order in which they were added.
+// after runs a function after a delay. Functions for the same time run in the order in which they
+// were added.
 func (w *world) after(delay time.Duration, do func()) {
 	i := len(w.timers)
 	for i > 0 && w.timers[i-1].at <= w.now+delay {
@@ -217,7 +219,8 @@ func (w *world) after(delay time.Duration, do func()) {
 
 func (w *world) between(low, high time.Duration) time.Duration { return between(w.random, low, high) }
 
-// drawLoss decides whether the next datagram or frame is lost. It uses a random number, so each call changes the rest of the story.
+// drawLoss decides whether the next datagram or frame is lost. It uses a random number, so each
+// call changes the rest of the story.
 func (w *world) drawLoss() bool { return w.Lossy && w.random.IntN(10) == 0 }
 
 func (w *world) tell(format string, args ...any) {

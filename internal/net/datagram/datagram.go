@@ -1,7 +1,8 @@
 // Package datagram sends and receives datagrams with less CPU time than package net.
 //
-// For each system call of package net, the Go runtime may wake a thread. That thread then checks for a while whether the call blocks. In a process that is
-// mostly idle, this check costs more than the call itself. The system calls of this package never block, so they can bypass the runtime.
+// For each system call of package net, the Go runtime may wake a thread. That thread then checks
+// for a while whether the call blocks. In a process that is mostly idle, this check costs more than
+// the call itself. The system calls of this package never block, so they can bypass the runtime.
 // For the same reason, internal/l2/driver uses a timer of the kernel.
 package datagram
 
@@ -20,7 +21,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Socket is a UDP socket that the runtime polls. The zone of a link-local address is the index of its link.
+// Socket is a UDP socket that the runtime polls. The zone of a link-local address is the index of
+// its link.
 type Socket struct {
 	conn syscall.RawConn
 	// raw is valid only in the callbacks of conn.
@@ -39,8 +41,9 @@ func New(c syscall.Conn) (Socket, error) {
 	return s, cmp.Or(closed, failure)
 }
 
-// Send sends a datagram. It returns an error if the send buffer is full. The error is a [net.OpError], as in package net, because memberlist
-// suspects a member only after an error of this type.
+// Send sends a datagram. It returns an error if the send buffer is full. The error is a
+// [net.OpError], as in package net, because memberlist suspects a member only after an error of
+// this type.
 func (s Socket) Send(datagram []byte, to netip.AddrPort) error {
 	var failure error
 	closed := s.conn.Control(func(uintptr) { failure = s.raw.Send(datagram, to) })
@@ -59,7 +62,8 @@ func (s Socket) Receive(buffer []byte) (n int, from netip.AddrPort, err error) {
 	return n, from, cmp.Or(closed, os.NewSyscallError("recvfrom", err))
 }
 
-// Raw is the descriptor of a UDP or raw socket, which the caller keeps open. Its methods neither block nor allocate memory.
+// Raw is the descriptor of a UDP or raw socket, which the caller keeps open. Its methods neither
+// block nor allocate memory.
 type Raw struct {
 	fd     uintptr
 	family uint16

@@ -7,9 +7,10 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// ParseExcludes parses the file that lists the links to exclude from announcements. The file is a YAML object. Its key
-// announcedInterfacesToExclude has a list of regular expressions (https://golang.org/s/re2syntax). A pattern without anchors matches any part
-// of a name. Empty patterns are ignored.
+// ParseExcludes parses the file that lists the links to exclude from announcements. The file is a
+// YAML object. Its key announcedInterfacesToExclude has a list of regular expressions
+// (https://golang.org/s/re2syntax). A pattern without anchors matches any part of a name. Empty
+// patterns are ignored.
 func ParseExcludes(file []byte) ([]*regexp.Regexp, error) {
 	var content struct {
 		AnnouncedInterfacesToExclude []string `json:"announcedInterfacesToExclude"`

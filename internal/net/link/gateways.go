@@ -40,16 +40,18 @@ type nextHopObject struct {
 	group []uint32
 }
 
-// dependencies say which changes can remove or alter default routes although the kernel sends no message about these routes.
+// dependencies say which changes can remove or alter default routes although the kernel sends no
+// message about these routes.
 type dependencies struct {
-	// links holds the indexes of the routes' links. An IPv4 route vanishes with the address of its link, or when the link is set down.
+	// links holds the indexes of the routes' links. An IPv4 route vanishes with the address of its
+	// link, or when the link is set down.
 	links map[int]bool
 	// objects means that a route uses a nexthop object.
 	objects bool
 }
 
-// readGateways returns the gateways of the default routes in the main table and in the tables of VRFs, the lowest metric first. With
-// netlink.ErrDumpInterrupted, the result may be incomplete.
+// readGateways returns the gateways of the default routes in the main table and in the tables of
+// VRFs, the lowest metric first. With netlink.ErrDumpInterrupted, the result may be incomplete.
 func readGateways() ([]lb.Gateway, dependencies, error) {
 	routes, interrupted := readDefaultRoutes()
 	if interrupted != nil && !errors.Is(interrupted, netlink.ErrDumpInterrupted) {
@@ -80,7 +82,8 @@ func readGateways() ([]lb.Gateway, dependencies, error) {
 	return out, used, interrupted
 }
 
-// gatewayOf returns false if the hop has no gateway, if its link is gone, or if the route is in a table for policy routing.
+// gatewayOf returns false if the hop has no gateway, if its link is gone, or if the route is in a
+// table for policy routing.
 func gatewayOf(r defaultRoute, h hop) (lb.Gateway, bool) {
 	if !h.gateway.IsValid() {
 		return lb.Gateway{}, false
@@ -149,7 +152,8 @@ func decodeRoute(a attributes) defaultRoute {
 	return r
 }
 
-// resolveObjects sets the hops of the routes that use nexthop objects. With net.ipv4.nexthop_compat_mode=0, such routes show only the ID.
+// resolveObjects sets the hops of the routes that use nexthop objects. With
+// net.ipv4.nexthop_compat_mode=0, such routes show only the ID.
 func resolveObjects(routes []defaultRoute) error {
 	objects := map[uint32]nextHopObject{}
 	request := nl.NewNetlinkRequest(unix.RTM_GETNEXTHOP, unix.NLM_F_DUMP)
@@ -205,7 +209,8 @@ func (a attributes) number(kind uint16) uint32 {
 	return binary.NativeEndian.Uint32(a[kind])
 }
 
-// gateway returns the gateway of a route or of one of its paths. RTA_VIA holds a gateway of the other IP family, after the number of that family.
+// gateway returns the gateway of a route or of one of its paths. RTA_VIA holds a gateway of the
+// other IP family, after the number of that family.
 func (a attributes) gateway() netip.Addr {
 	const sizeofFamily = 2
 	raw := a[unix.RTA_GATEWAY]

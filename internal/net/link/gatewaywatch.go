@@ -23,8 +23,9 @@ import (
 // gatewayPause is the shortest time between two readings of the routes.
 const gatewayPause = 100 * time.Millisecond
 
-// WatchGateways passes the default gateways of this node to the function "found": at once, and whenever they may have changed. The lowest
-// metric comes first. WatchGateways returns when ctx ends, or with an error. It does not poll, and other routes do not wake it.
+// WatchGateways passes the default gateways of this node to the function "found": at once, and
+// whenever they may have changed. The lowest metric comes first. WatchGateways returns when ctx
+// ends, or with an error. It does not poll, and other routes do not wake it.
 func WatchGateways(ctx context.Context, found func([]lb.Gateway)) error {
 	socket, err := nl.Subscribe(unix.NETLINK_ROUTE,
 		unix.RTNLGRP_IPV4_ROUTE, unix.RTNLGRP_IPV6_ROUTE, unix.RTNLGRP_NEXTHOP, unix.RTNLGRP_LINK, unix.RTNLGRP_IPV4_IFADDR)
@@ -120,7 +121,8 @@ func (n *routeNews) add(messages []syscall.NetlinkMessage, overrun bool) {
 	}
 }
 
-// await returns when the default routes may have changed, or when ctx ends. The links of pods, which come and go, do not count.
+// await returns when the default routes may have changed, or when ctx ends. The links of pods,
+// which come and go, do not count.
 func (n *routeNews) await(ctx context.Context, used dependencies) error {
 	for {
 		select {

@@ -67,7 +67,8 @@ func find(w *Watcher, name string) (lb.Link, bool) {
 	return lb.Link{}, false
 }
 
-// await waits until a link has the wanted UnusableReason. "" means usable for both ARP and NDP, and "deleted" means that the link is gone.
+// await waits until a link has the wanted UnusableReason. "" means usable for both ARP and NDP, and
+// "deleted" means that the link is gone.
 func await(t *testing.T, w *Watcher, name, want string) {
 	t.Helper()
 	deadline := time.After(timeout)
@@ -132,7 +133,8 @@ func TestEveryChangeOfAUsableLinkIsSignalled(t *testing.T) {
 	}
 }
 
-// awaitSignal waits until lan0 meets the condition. It checks the link only after the Watcher signals a change.
+// awaitSignal waits until lan0 meets the condition. It checks the link only after the Watcher
+// signals a change.
 func awaitSignal(t *testing.T, w *Watcher, condition func(lb.Link) bool) {
 	t.Helper()
 	deadline := time.After(timeout)

@@ -12,9 +12,11 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Neighbors reads the kernel's neighbor table, including stale entries. It returns the MAC addresses of the given nodes, the IP addresses
-// of other hosts, and the default gateways. The list of hosts starts with the gateways that are in the table. If a node shares its MAC address with another node or with a default gateway,
-// Neighbors assumes that a router answers for the node, and does not return that MAC address.
+// Neighbors reads the kernel's neighbor table, including stale entries. It returns the MAC
+// addresses of the given nodes, the IP addresses of other hosts, and the default gateways. The list
+// of hosts starts with the gateways that are in the table. If a node shares its MAC address with
+// another node or with a default gateway, Neighbors assumes that a router answers for the node, and
+// does not return that MAC address.
 func Neighbors(nodes map[lb.NodeName][]netip.Addr) (found []lb.Neighbor, hosts, gateways []netip.Addr, err error) {
 	entries, err := netlink.NeighList(0, netlink.FAMILY_ALL)
 	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
@@ -57,7 +59,8 @@ func gatewaysIn(routes []netlink.Route) (out []netip.Addr) {
 	return slices.Compact(out)
 }
 
-// router is a placeholder node name. It marks the addresses of default gateways, and MAC addresses that several nodes share. No node has this name.
+// router is a placeholder node name. It marks the addresses of default gateways, and MAC addresses
+// that several nodes share. No node has this name.
 const router lb.NodeName = "/"
 
 // usersOf maps each hardware address to the node that uses it.

@@ -6,11 +6,12 @@ import (
 	"slices"
 )
 
-// paravirtualDrivers are the drivers of the network cards that KVM, VMware, Hyper-V and Xen give to their guests, as sysfs names them.
+// paravirtualDrivers are the drivers of the network cards that KVM, VMware, Hyper-V and Xen give to
+// their guests, as sysfs names them.
 var paravirtualDrivers = []string{"virtio_net", "vmxnet3", "hv_netvsc", "vif"}
 
-// Paravirtual returns a link with a paravirtual network card, and its driver. Both are empty if there is none. The argument is the directory of
-// sysfs.
+// Paravirtual returns a link with a paravirtual network card, and its driver. Both are empty if
+// there is none. The argument is the directory of sysfs.
 func Paravirtual(sys string) (link, driver string) {
 	links, _ := os.ReadDir(filepath.Join(sys, "class/net"))
 	for _, l := range links {

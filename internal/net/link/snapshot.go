@@ -56,8 +56,9 @@ func vrfName(l netlink.Link) string {
 	return l.Attrs().Name
 }
 
-// bondedLinks returns the indexes of bonds and teams, and of all VLAN interfaces and bridges on top of them. A link of Open vSwitch counts as
-// bonded, because netlink does not show the ports of its bridge.
+// bondedLinks returns the indexes of bonds and teams, and of all VLAN interfaces and bridges on top
+// of them. A link of Open vSwitch counts as bonded, because netlink does not show the ports of its
+// bridge.
 func bondedLinks(links []netlink.Link) map[int]bool {
 	bonded := map[int]bool{}
 	for found := -1; found < len(bonded); {
@@ -78,9 +79,10 @@ func bondedLinks(links []netlink.Link) map[int]bool {
 	return bonded
 }
 
-// usableAddrs returns the sorted addresses of each link. Temporary and deprecated IPv6 addresses come last, because the kernel removes them soon.
-// So do secondary IPv4 addresses, which programs such as keepalived move between nodes.
-// The result has no tentative addresses, and no addresses that failed duplicate address detection (RFC 4862 sections 5.4 and 5.5.4, RFC 8981).
+// usableAddrs returns the sorted addresses of each link. Temporary and deprecated IPv6 addresses
+// come last, because the kernel removes them soon. So do secondary IPv4 addresses, which programs
+// such as keepalived move between nodes. The result has no tentative addresses, and no addresses
+// that failed duplicate address detection (RFC 4862 sections 5.4 and 5.5.4, RFC 8981).
 func usableAddrs(addrs []netlink.Addr) map[int][]netip.Prefix {
 	out, ends := map[int][]netip.Prefix{}, map[netip.Addr]int{}
 	for _, a := range addrs {
@@ -101,7 +103,8 @@ func usableAddrs(addrs []netlink.Addr) map[int][]netip.Prefix {
 	return out
 }
 
-// preferredAddrs returns the addresses of each link that are not deprecated, even if they are tentative.
+// preferredAddrs returns the addresses of each link that are not deprecated, even if they are
+// tentative.
 func preferredAddrs(addrs []netlink.Addr) map[int][]netip.Prefix {
 	var preferred []netlink.Addr
 	for _, a := range addrs {
@@ -113,14 +116,16 @@ func preferredAddrs(addrs []netlink.Addr) map[int][]netip.Prefix {
 	return usableAddrs(preferred)
 }
 
-// hasNoNetwork reports whether an IPv6 address has the prefix length 128. DHCPv6 assigns such addresses (RFC 8415 section 21.6).
+// hasNoNetwork reports whether an IPv6 address has the prefix length 128. DHCPv6 assigns such
+// addresses (RFC 8415 section 21.6).
 func hasNoNetwork(a netlink.Addr) bool {
 	ones, bits := a.Mask.Size()
 	return ones == 128 && bits == 128 && a.IP.IsGlobalUnicast()
 }
 
-// withNetworks replaces the prefix length of each /128 address with the prefix length of its network. A /128 address stays unchanged if the
-// link has another address in that network, because the /128 address may then be a virtual address that moves between nodes.
+// withNetworks replaces the prefix length of each /128 address with the prefix length of its
+// network. A /128 address stays unchanged if the link has another address in that network, because
+// the /128 address may then be a virtual address that moves between nodes.
 func withNetworks(addrs []netlink.Addr, routes []netlink.Route) []netlink.Addr {
 	routes = slices.DeleteFunc(slices.Clone(routes), leadsToNoNetwork) // each /128 has a route
 	out := slices.Clone(addrs)
@@ -156,8 +161,9 @@ func networkOf(a netlink.Addr, routes []netlink.Route) *net.IPNet {
 	return nil
 }
 
-// portOf describes the master of a port, for example "bridge br0". It returns "" if the link is not a port. A link in a VRF does not
-// count as a port: it has its own MAC address and receives its own packets.
+// portOf describes the master of a port, for example "bridge br0". It returns "" if the link is not
+// a port. A link in a VRF does not count as a port: it has its own MAC address and receives its own
+// packets.
 func portOf(masterIndex int, links map[int]netlink.Link) string {
 	if masterIndex == 0 {
 		return ""
@@ -179,13 +185,15 @@ type facts struct {
 	linkLocal bool // there is a usable IPv6 link-local address
 }
 
-// usability says which protocols can announce addresses on a link. problem is set if neither protocol works.
+// usability says which protocols can announce addresses on a link. problem is set if neither
+// protocol works.
 type usability struct {
 	arp, ndp bool
 	problem  string
 }
 
-// usabilityOf returns the usability of a link. It checks the exclude patterns first, so that an excluded link always reports the exclusion.
+// usabilityOf returns the usability of a link. It checks the exclude patterns first, so that an
+// excluded link always reports the exclusion.
 func usabilityOf(f facts, exclude []*regexp.Regexp) usability {
 	broadcast := f.RawFlags&unix.IFF_BROADCAST != 0
 	switch pattern := excludedBy(f.Name, exclude); {
@@ -207,8 +215,9 @@ func usabilityOf(f facts, exclude []*regexp.Regexp) usability {
 	return usability{arp: broadcast, ndp: f.linkLocal}
 }
 
-// carrier reports whether the link can transmit frames: the lower layer and the operational state are up
-// (RFC 2863 section 3.1.12). If the driver does not report the operational state, the state counts as up.
+// carrier reports whether the link can transmit frames: the lower layer and the operational state
+// are up (RFC 2863 section 3.1.12). If the driver does not report the operational state, the state
+// counts as up.
 func carrier(f facts) bool {
 	return f.RawFlags&unix.IFF_LOWER_UP != 0 && (f.OperState == netlink.OperUp || f.OperState == netlink.OperUnknown)
 }

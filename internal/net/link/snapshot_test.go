@@ -190,7 +190,8 @@ func TestParseExcludes(t *testing.T) {
 	}
 }
 
-// FuzzParseExcludes checks that ParseExcludes never returns both patterns and an error, and that all returned patterns are usable.
+// FuzzParseExcludes checks that ParseExcludes never returns both patterns and an error, and that
+// all returned patterns are usable.
 func FuzzParseExcludes(f *testing.F) {
 	f.Add([]byte("announcedInterfacesToExclude: ['^docker.*']"))
 	f.Add([]byte("announcedInterfacesToExclude: [1, null]"))

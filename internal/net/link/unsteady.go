@@ -13,13 +13,14 @@ import (
 // tunnelTypes are the hardware types of tunnels. WireGuard and TUN devices have the type "none".
 var tunnelTypes = []int{unix.ARPHRD_NONE, unix.ARPHRD_PPP, unix.ARPHRD_TUNNEL, unix.ARPHRD_TUNNEL6, unix.ARPHRD_SIT, unix.ARPHRD_IPGRE, unix.ARPHRD_IP6GRE}
 
-// Wireless reports whether a link is wireless. The argument "sys" is the directory of sysfs. Drivers that use cfg80211 create the entry
-// "phy80211" there, and older drivers "wireless".
+// Wireless reports whether a link is wireless. The argument "sys" is the directory of sysfs.
+// Drivers that use cfg80211 create the entry "phy80211" there, and older drivers "wireless".
 func Wireless(sys, link string) bool {
 	return hasEntry(sys, link, "phy80211") || hasEntry(sys, link, "wireless")
 }
 
-// Unsteady reports whether short gaps are normal on a link: it is wireless or a tunnel, or all links below it are, as with a VLAN on Wi-Fi.
+// Unsteady reports whether short gaps are normal on a link: it is wireless or a tunnel, or all
+// links below it are, as with a VLAN on Wi-Fi.
 func Unsteady(sys, link string) bool {
 	if Wireless(sys, link) || isTunnel(sys, link) {
 		return true

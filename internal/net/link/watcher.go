@@ -37,8 +37,9 @@ func New(logger log.Logger, exclude []*regexp.Regexp) *Watcher {
 	return &Watcher{logger: logger, exclude: exclude, changed: wake.New(), dirty: wake.New(), list: list}
 }
 
-// Links returns all links except the loopback link, sorted by name. The slice is shared: do not change it.
-// The addresses on a link of Services may be a minute old: see [Watcher.RefreshServiceLinks].
+// Links returns all links except the loopback link, sorted by name. The slice is shared: do not
+// change it. The addresses on a link of Services may be a minute old: see
+// [Watcher.RefreshServiceLinks].
 func (w *Watcher) Links() []lb.Link {
 	if links := w.links.Load(); links != nil {
 		return *links
@@ -65,11 +66,13 @@ func (w *Watcher) Changed() <-chan struct{} { return w.changed }
 func (w *Watcher) Ready() bool { return w.links.Load() != nil }
 
 const (
-	// resyncEvery is the interval at which the links are read even if the kernel reports no change. This is a safety net.
+	// resyncEvery is the interval at which the links are read even if the kernel reports no change.
+	// This is a safety net.
 	resyncEvery = time.Minute
 	// retryAfter is the pause after a netlink error.
 	retryAfter = time.Second
-	// maxAttempts limits how often the Watcher tries to list the links if changes keep interrupting the listing. listPause is the pause between two attempts.
+	// maxAttempts limits how often the Watcher tries to list the links if changes keep interrupting
+	// the listing. listPause is the pause between two attempts.
 	maxAttempts = 5
 	listPause   = 20 * time.Millisecond
 )
@@ -135,8 +138,9 @@ func (w *Watcher) update(ctx context.Context) error {
 	return nil
 }
 
-// completeList lists the links and addresses. If they change during the listing, the kernel may leave out entries, so completeList tries
-// again. After maxAttempts, it returns the incomplete lists, and schedules another update.
+// completeList lists the links and addresses. If they change during the listing, the kernel may
+// leave out entries, so completeList tries again. After maxAttempts, it returns the incomplete
+// lists, and schedules another update.
 func (w *Watcher) completeList(ctx context.Context) (links []netlink.Link, addrs []netlink.Addr, err error) {
 	for range maxAttempts {
 		links, addrs, err = w.list()
@@ -152,7 +156,8 @@ func (w *Watcher) completeList(ctx context.Context) (links []netlink.Link, addrs
 	return links, addrs, nil
 }
 
-// list reads all links and addresses. If the error is ErrDumpInterrupted, list also returns the incomplete lists.
+// list reads all links and addresses. If the error is ErrDumpInterrupted, list also returns the
+// incomplete lists.
 func list() ([]netlink.Link, []netlink.Addr, error) {
 	links, interrupted := netlink.LinkList()
 	if interrupted != nil && !errors.Is(interrupted, netlink.ErrDumpInterrupted) {
@@ -173,12 +178,14 @@ func list() ([]netlink.Link, []netlink.Addr, error) {
 	return links, withNetworks(addrs, routes), cmp.Or(interrupted, err)
 }
 
-// usable returns the links on which addresses can be announced, and the ports of bonds. It leaves out the many unusable links that come and go with pods.
+// usable returns the links on which addresses can be announced, and the ports of bonds. It leaves
+// out the many unusable links that come and go with pods.
 func usable(links []lb.Link) []lb.Link {
 	return slices.DeleteFunc(slices.Clone(links), func(l lb.Link) bool { return !l.ARP && !l.NDP && !l.BondPort })
 }
 
-// logChanges logs changes of usable links at level info. It logs changes of other links, such as the links of pods, at level debug.
+// logChanges logs changes of usable links at level info. It logs changes of other links, such as
+// the links of pods, at level debug.
 func (w *Watcher) logChanges(before, after []lb.Link) {
 	old := map[string]lb.Link{}
 	for _, l := range before {

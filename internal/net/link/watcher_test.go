@@ -11,8 +11,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// fakeList returns a fake for Watcher.list. The fake returns the given errors in order, then repeats the last error, and counts its calls.
-// When the fake returns an error, its result lacks one link.
+// fakeList returns a fake for Watcher.list. The fake returns the given errors in order, then
+// repeats the last error, and counts its calls. When the fake returns an error, its result lacks
+// one link.
 func fakeList(calls *int, errs ...error) func() ([]netlink.Link, []netlink.Addr, error) {
 	link := func(index int, name string) netlink.Link {
 		return &netlink.Device{LinkAttrs: netlink.LinkAttrs{

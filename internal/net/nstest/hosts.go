@@ -22,8 +22,8 @@ func IP(t *testing.T, arguments string) {
 // Neighbor is another network namespace, whose kernel answers like a machine on the same link.
 type Neighbor struct{ pid string }
 
-// NewNeighbor creates a Neighbor, and connects its link eth0 to a new link in the namespace of the tests. Both links are up and have no addresses.
-// They are deleted after the test.
+// NewNeighbor creates a Neighbor, and connects its link eth0 to a new link in the namespace of the
+// tests. Both links are up and have no addresses. They are deleted after the test.
 func NewNeighbor(t *testing.T, link string) Neighbor {
 	t.Helper()
 	holder := exec.Command("cat") // keeps the namespace until its input ends

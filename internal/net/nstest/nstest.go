@@ -1,4 +1,5 @@
-// Package nstest runs the tests of a package in a new network namespace. [NewNeighbor] adds another machine on a link. This needs root.
+// Package nstest runs the tests of a package in a new network namespace. [NewNeighbor] adds another
+// machine on a link. This needs root.
 package nstest
 
 import (
@@ -15,8 +16,8 @@ const childVariable = "HERALD_TEST_IN_NAMESPACE"
 // Inside reports whether this process is the child that [Main] has started.
 func Inside() bool { return os.Getenv(childVariable) != "" }
 
-// Main is for TestMain, and does not return. It runs the tests in a child process with a new network namespace, so that
-// all threads of the tests are in that namespace.
+// Main is for TestMain, and does not return. It runs the tests in a child process with a new
+// network namespace, so that all threads of the tests are in that namespace.
 func Main(run func() (code int)) {
 	if Inside() {
 		os.Exit(run())

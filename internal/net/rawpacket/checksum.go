@@ -5,11 +5,12 @@ import (
 	"net/netip"
 )
 
-// Checksum returns the Internet checksum (RFC 1071), as the IPv4 header and ICMP have it. It is 0 for data that contains its correct checksum.
+// Checksum returns the Internet checksum (RFC 1071), as the IPv4 header and ICMP have it. It is 0
+// for data that contains its correct checksum.
 func Checksum(data []byte) uint16 { return complement(sum(data)) }
 
-// TransportChecksum is like Checksum, for a message of TCP, UDP or ICMPv6. It also covers the pseudo-header, whose sum has the same terms in both
-// IP families (RFC 768, RFC 8200 section 8.1).
+// TransportChecksum is like Checksum, for a message of TCP, UDP or ICMPv6. It also covers the
+// pseudo-header, whose sum has the same terms in both IP families (RFC 768, RFC 8200 section 8.1).
 func TransportChecksum(protocol uint8, from, to netip.Addr, message []byte) uint16 {
 	pseudoHeader := sum(from.AsSlice()) + sum(to.AsSlice()) + uint32(protocol) + uint32(len(message))
 	return complement(pseudoHeader + sum(message))

@@ -1,6 +1,8 @@
-// Package rawpacket has what all code needs that reads and builds packets itself: packet sockets, socket filters and the Internet checksum.
+// Package rawpacket has what all code needs that reads and builds packets itself: packet sockets,
+// socket filters and the Internet checksum.
 //
-// It works with descriptors, because its users wait in different ways: in the poller of the Go runtime, in a poll of their own, or not at all.
+// It works with descriptors, because its users wait in different ways: in the poller of the Go
+// runtime, in a poll of their own, or not at all.
 package rawpacket
 
 import (
@@ -17,9 +19,11 @@ import (
 // AllLinks stands for the index of a link.
 const AllLinks = 0
 
-// Open returns the descriptor of a packet socket, which needs CAP_NET_RAW: see packet(7). No packet bypasses the filter.
+// Open returns the descriptor of a packet socket, which needs CAP_NET_RAW: see packet(7). No packet
+// bypasses the filter.
 //
-// The kind is unix.SOCK_RAW for frames, or unix.SOCK_DGRAM for their payload. It may include unix.SOCK_NONBLOCK.
+// The kind is unix.SOCK_RAW for frames, or unix.SOCK_DGRAM for their payload. It may include
+// unix.SOCK_NONBLOCK.
 func Open(kind, link int, etherType uint16, filter []bpf.Instruction) (int, error) {
 	fd, err := unix.Socket(unix.AF_PACKET, kind|unix.SOCK_CLOEXEC, 0) // without a protocol, it receives nothing until it is bound
 	if err != nil {

@@ -29,12 +29,13 @@ import (
 
 var update = flag.Bool("update", false, "write the results of the scenarios to testdata/*.plan")
 
-// A scenario is a YAML file with several steps. Each step starts with the line "# ==== title" and applies its objects; an
-// object with a deletionTimestamp is deleted. The file with the extension .plan contains what Herald decides after each
-// step: the addresses of each Service, the nodes that announce them, and the routes of each BGP session.
+// A scenario is a YAML file with several steps. Each step starts with the line "# ==== title" and
+// applies its objects; an object with a deletionTimestamp is deleted. The file with the extension
+// .plan contains what Herald decides after each step: the addresses of each Service, the nodes that
+// announce them, and the routes of each BGP session.
 //
-// The live speakers are the Pods with the label component=speaker. If no Pod has this label, every Node has a live speaker. Each
-// node has the interfaces eth0 and eth1.
+// The live speakers are the Pods with the label component=speaker. If no Pod has this label, every
+// Node has a live speaker. Each node has the interfaces eth0 and eth1.
 func TestScenarios(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.yaml")
 	if err != nil || len(files) == 0 {
@@ -204,7 +205,8 @@ func (c *cluster) services() []*corev1.Service {
 	return slices.DeleteFunc(all[*corev1.Service](c), func(s *corev1.Service) bool { return !kube.Handled(s, "") })
 }
 
-// assign assigns addresses to all Services, as the controller does after a change of the configuration, and writes their status.
+// assign assigns addresses to all Services, as the controller does after a change of the
+// configuration, and writes their status.
 func (c *cluster) assign(cfg lb.Config) map[lb.ServiceKey]lb.Decision {
 	services := c.services()
 	var read []lb.Service
@@ -276,7 +278,8 @@ func (c *cluster) writeVerdicts(out *strings.Builder, v plan.View, o config.Obje
 	}
 }
 
-// layer2 returns what a node decides for a Service. The decision takes into account all Services that share its addresses.
+// layer2 returns what a node decides for a Service. The decision takes into account all Services
+// that share its addresses.
 func (c *cluster) layer2(p *plan.Planner, of lb.ServiceKey) lb.Layer2Verdict {
 	index, services := plan.NewAddressIndex(), map[lb.ServiceKey]plan.ServiceEndpoints{}
 	for _, svc := range c.services() {

@@ -15,7 +15,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// codeBlock matches a block of YAML or shell code in Markdown, indented or not. The groups are its indentation, language and text.
+// codeBlock matches a block of YAML or shell code in Markdown, indented or not. The groups are its
+// indentation, language and text.
 var codeBlock = regexp.MustCompile("(?ms)^( *)```(yaml|sh)\n(.*?)^ *```$")
 
 // websitePages returns the text of each page by its path below website/content.
@@ -36,7 +37,8 @@ func websitePages(t *testing.T) map[string]string {
 	return pages
 }
 
-// Readers must be able to apply the manifests on the website: no object has an unknown field, and config.Parse reports no problem.
+// Readers must be able to apply the manifests on the website: no object has an unknown field, and
+// config.Parse reports no problem.
 func TestManifestsOfTheWebsiteAreValid(t *testing.T) {
 	pages := websitePages(t)
 	for _, name := range slices.Sorted(maps.Keys(pages)) {
@@ -85,7 +87,8 @@ func TestPoolsOfTheHowTosFitThePageStart(t *testing.T) {
 	}
 }
 
-// No test can apply the configuration files of other projects, such as Talos and k3s. This test checks only that their YAML is well-formed.
+// No test can apply the configuration files of other projects, such as Talos and k3s. This test
+// checks only that their YAML is well-formed.
 func TestYAMLOfTheWebsiteIsWellFormed(t *testing.T) {
 	for name, page := range websitePages(t) {
 		for _, document := range documentsOf(page, "yaml") {
@@ -106,7 +109,8 @@ func documentsOf(page string, languages ...string) (documents []string) {
 	return documents
 }
 
-// manifestsOf returns the Kubernetes objects of a page, except those of other projects, such as Argo CD.
+// manifestsOf returns the Kubernetes objects of a page, except those of other projects, such as
+// Argo CD.
 func manifestsOf(page string) []string {
 	return slices.DeleteFunc(documentsOf(page, "yaml", "sh"), func(document string) bool { return !isObject.MatchString(document) })
 }

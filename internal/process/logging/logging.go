@@ -1,5 +1,5 @@
-// Package logging creates the logger of a process. The logger writes JSON lines, including the messages of client-go, controller-runtime and
-// memberlist.
+// Package logging creates the logger of a process. The logger writes JSON lines, including the
+// messages of client-go, controller-runtime and memberlist.
 package logging
 
 import (
@@ -17,8 +17,8 @@ import (
 // Levels are the values of the flag --log-level, from the most verbose to the least verbose.
 var Levels = []string{"all", "debug", "info", "warn", "error", "none"}
 
-// New returns a logger that writes one JSON object per line with the keys ts (RFC 3339), level, caller and msg. The level must
-// be one of [Levels].
+// New returns a logger that writes one JSON object per line with the keys ts (RFC 3339), level,
+// caller and msg. The level must be one of [Levels].
 func New(w io.Writer, lvl string) (log.Logger, error) {
 	i := slices.Index(Levels, lvl)
 	if i < 0 {
@@ -32,13 +32,15 @@ func New(w io.Writer, lvl string) (log.Logger, error) {
 	return log.With(l, "ts", log.TimestampFormat(time.Now, time.RFC3339Nano), "caller", log.DefaultCaller), nil
 }
 
-// Logr returns a logr.Logger that writes the messages of libraries to the logger l. lvl is that logger's level, one of [Levels]. Info messages of libraries
-// are logged at level debug, because they are meant for developers.
+// Logr returns a logr.Logger that writes the messages of libraries to the logger l. lvl is that
+// logger's level, one of [Levels]. Info messages of libraries are logged at level debug, because
+// they are meant for developers.
 func Logr(l log.Logger, lvl string) logr.Logger {
 	return logr.New(&sink{logger: l, verbosity: verbosity(lvl)})
 }
 
-// verbosity returns the highest logr verbosity that is logged at the given log level. For the meaning of the verbosity values, see
+// verbosity returns the highest logr verbosity that is logged at the given log level. For the
+// meaning of the verbosity values, see
 // https://github.com/kubernetes/community/blob/master/contributors/devel/sig-instrumentation/logging.md.
 func verbosity(lvl string) int {
 	switch lvl {
@@ -59,7 +61,8 @@ type sink struct {
 // Init does nothing.
 func (s *sink) Init(logr.RuntimeInfo) {}
 
-// Enabled returns false for messages that are not logged, so that client-go does not format the body of every request.
+// Enabled returns false for messages that are not logged, so that client-go does not format the
+// body of every request.
 func (s *sink) Enabled(v int) bool { return v <= s.verbosity }
 
 // Info logs at level debug.
@@ -83,7 +86,8 @@ func (s *sink) write(l log.Logger, msg string, keysAndValues []any) {
 	_ = l.Log(append(kv, printable(keysAndValues)...)...) // there is nowhere to report a failure to log
 }
 
-// printable converts values to types that can be encoded as JSON. Libraries may log values that JSON cannot encode, such as structs with channels.
+// printable converts values to types that can be encoded as JSON. Libraries may log values that
+// JSON cannot encode, such as structs with channels.
 func printable(keysAndValues []any) []any {
 	out := make([]any, len(keysAndValues))
 	for i, v := range keysAndValues {

@@ -33,24 +33,26 @@ func NewAssignments(r prometheus.Registerer) prometheus.Observer {
 	h := prometheus.NewHistogram(prometheus.HistogramOpts{
 		Namespace: namespace, Subsystem: "allocator", Name: "assignment_duration_seconds",
 		Help: "Time from the creation of a Service to its first address. " + creationPrecision,
-		// The buckets range from the duration of one API request to the time that an operator needs to enlarge a pool.
+		// The buckets range from the duration of one API request to the time that an operator needs
+		// to enlarge a pool.
 		Buckets: []float64{.0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30, 60, 300, 3600},
 	})
 	r.MustRegister(h)
 	return h
 }
 
-// creationPrecision is part of the help text of metrics that measure the time since the creation of a Service.
+// creationPrecision is part of the help text of metrics that measure the time since the creation of
+// a Service.
 const creationPrecision = "The value can be up to one second too low, because Kubernetes stores creation times in whole seconds."
 
-// RegisterWaiting registers the number of Services without an address. For each scrape, it calls waiting(), which counts these Services by
-// reason.
+// RegisterWaiting registers the number of Services without an address. For each scrape, it calls
+// waiting(), which counts these Services by reason.
 func RegisterWaiting(r prometheus.Registerer, waiting func() map[string]int) {
 	registerCounts(r, desc("allocator", "services_waiting", "Number of Services without an address, by the reason in their events.", "reason"), waiting)
 }
 
-// RegisterProblems registers the number of configuration problems. For each scrape, it calls problems(), which counts the problems by
-// the kind of the invalid object.
+// RegisterProblems registers the number of configuration problems. For each scrape, it calls
+// problems(), which counts the problems by the kind of the invalid object.
 func RegisterProblems(r prometheus.Registerer, problems func() map[string]int) {
 	registerCounts(r, desc("k8s_client", "config_problems", "Number of configuration problems, by the kind of the invalid object.", "kind"), problems)
 }
@@ -60,12 +62,14 @@ func RegisterFindings(r prometheus.Registerer, findings func() map[string]int) {
 	registerCounts(r, desc("controller", "faulty_nodes", "Number of nodes that are dead or fail a check, by reason.", "reason"), findings)
 }
 
-// RegisterContested registers the number of objects that another program keeps changing. It calls contested() for each scrape.
+// RegisterContested registers the number of objects that another program keeps changing. It calls
+// contested() for each scrape.
 func RegisterContested(r prometheus.Registerer, contested func() map[string]int) {
 	registerCounts(r, desc("k8s_client", "contested_objects", "Number of objects that another program keeps changing, by kind.", "kind"), contested)
 }
 
-// registerCounts registers a gauge with one label. counts() returns a map from label value to gauge value.
+// registerCounts registers a gauge with one label. counts() returns a map from label value to gauge
+// value.
 func registerCounts(r prometheus.Registerer, d *prometheus.Desc, counts func() map[string]int) {
 	r.MustRegister(source{descs: []*prometheus.Desc{d}, collect: func(ch chan<- prometheus.Metric) {
 		for value, n := range counts() {

@@ -9,7 +9,8 @@ func RegisterPing(r prometheus.Registerer, requests func() (byResult map[string]
 	registerResults(r, total, requests)
 }
 
-// RegisterRelay registers the metric of the relay for "packet too big". It calls errors() for each scrape.
+// RegisterRelay registers the metric of the relay for "packet too big". It calls errors() for each
+// scrape.
 func RegisterRelay(r prometheus.Registerer, errors func() (byResult map[string]uint64)) {
 	total := desc("speaker", "packet_too_big_total", "Number of ICMP errors for addresses with relayPacketTooBig, by result: relayed, duplicate (of a relayed "+
 		"error), limited (by the rate), no_node (no other node on that link, as on each port of a bond or bridge), invalid or unsent.", "result")

@@ -1,5 +1,5 @@
-// Package metrics defines the Prometheus metrics. Metrics that also exist in MetalLB have the same names, so that MetalLB's dashboards
-// and alerts work.
+// Package metrics defines the Prometheus metrics. Metrics that also exist in MetalLB have the same
+// names, so that MetalLB's dashboards and alerts work.
 package metrics
 
 import (
@@ -47,7 +47,8 @@ func (c *Client) Processed(changes int, err error) {
 	c.updates.Add(float64(changes))
 }
 
-// Loaded records that the configuration has been loaded, and whether the configuration has invalid objects.
+// Loaded records that the configuration has been loaded, and whether the configuration has invalid
+// objects.
 func (c *Client) Loaded(invalid bool) {
 	c.loaded.Set(1)
 	c.stale.Set(oneIf(invalid))
@@ -76,7 +77,8 @@ type column[T any] struct {
 	kind       prometheus.ValueType
 }
 
-// registerColumns registers metrics that have the same labels. It calls rows() for each scrape. labels returns the label values of a row.
+// registerColumns registers metrics that have the same labels. It calls rows() for each scrape.
+// labels returns the label values of a row.
 func registerColumns[T any](r prometheus.Registerer, subsystem string, labelNames []string, columns []column[T], labels func(T) []string, rows func() []T) {
 	s := source{}
 	for _, c := range columns {

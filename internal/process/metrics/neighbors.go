@@ -19,7 +19,8 @@ type Detection struct {
 	Time     time.Duration
 }
 
-// RegisterNeighbors registers the metrics of the other nodes and their speakers. It calls neighbors() for each scrape.
+// RegisterNeighbors registers the metrics of the other nodes and their speakers. It calls
+// neighbors() for each scrape.
 func RegisterNeighbors(r prometheus.Registerer, neighbors func() Neighbors) {
 	detections := desc("speaker", "failure_detection_seconds", "Time from a failure until this speaker noticed it, by kind: "+
 		"node (the node or its link failed), hang (its speaker stopped answering) or crash (its speaker crashed). "+

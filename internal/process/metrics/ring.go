@@ -8,15 +8,18 @@ import (
 
 // Ring is the gossip ring, as this speaker sees it.
 type Ring struct {
-	// Members is the number of live speakers, and Speakers is the number of speaker pods. Both include this speaker.
+	// Members is the number of live speakers, and Speakers is the number of speaker pods. Both
+	// include this speaker.
 	Members, Speakers int
-	// Unreachable maps each reason to the nodes that this speaker cannot reach by gossip. It is nil if gossip is off.
+	// Unreachable maps each reason to the nodes that this speaker cannot reach by gossip. It is nil
+	// if gossip is off.
 	Unreachable map[string][]string
 	// Port is the port for gossip.
 	Port int
 }
 
-// maxUnreachable limits the number of time series for each reason. In a large cluster, a firewall may make every node unreachable.
+// maxUnreachable limits the number of time series for each reason. In a large cluster, a firewall
+// may make every node unreachable.
 const maxUnreachable = 10
 
 // RegisterRing registers the metrics of the gossip ring. It calls ring() for each scrape.

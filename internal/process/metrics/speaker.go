@@ -9,11 +9,13 @@ type Announced struct{ Service, Protocol, Node, IP string }
 type Layer2 struct {
 	IP                              string
 	Requests, Responses, Gratuitous uint64
-	// Draining means that another node owns the address now, but this node still serves the clients that use this node's MAC address.
+	// Draining means that another node owns the address now, but this node still serves the clients
+	// that use this node's MAC address.
 	Draining bool
 }
 
-// RegisterSpeaker registers the metrics of announced addresses. It calls announced() and layer2() for each scrape.
+// RegisterSpeaker registers the metrics of announced addresses. It calls announced() and layer2()
+// for each scrape.
 func RegisterSpeaker(r prometheus.Registerer, announced func() []Announced, layer2 func() (addresses []Layer2, dropsByReason map[string]uint64)) {
 	up := desc("speaker", "announced", "1 for each address of a Service that this node announces.", "service", "protocol", "node", "ip")
 	requests := desc("layer2", "requests_received", "Number of ARP requests and neighbor solicitations for the address.", "ip")
@@ -49,7 +51,8 @@ func RegisterSpeaker(r prometheus.Registerer, announced func() []Announced, laye
 // Durations has the histograms of failovers and first announcements, in seconds.
 type Durations struct{ failovers, announcements *prometheus.HistogramVec }
 
-// NewDurations registers the histograms, and creates a series for each given failover reason and each given protocol.
+// NewDurations registers the histograms, and creates a series for each given failover reason and
+// each given protocol.
 func NewDurations(r prometheus.Registerer, reasons, protocols []string) *Durations {
 	d := &Durations{
 		failovers: prometheus.NewHistogramVec(prometheus.HistogramOpts{
@@ -88,7 +91,8 @@ func (d *Durations) FirstAnnouncement(protocol string) prometheus.Observer {
 // Conflict is another machine that uses the address of a Service.
 type Conflict struct{ IP, MAC string }
 
-// RegisterConflicts registers the conflicts that a speaker has found. It calls conflicts() for each scrape.
+// RegisterConflicts registers the conflicts that a speaker has found. It calls conflicts() for each
+// scrape.
 func RegisterConflicts(r prometheus.Registerer, conflicts func() []Conflict) {
 	registerColumns(r, "layer2", []string{"ip", "mac"}, []column[Conflict]{
 		{"address_conflict", "1 while another machine, with this MAC address, uses the address of a Service. A speaker lists at most 256 addresses.", func(Conflict) float64 { return 1 }, prometheus.GaugeValue},

@@ -7,7 +7,8 @@ import (
 	"runtime/debug"
 )
 
-// The Makefile sets Version and Commit with linker flags (-X). After "go install", they come from Go's build information.
+// The Makefile sets Version and Commit with linker flags (-X). After "go install", they come from
+// Go's build information.
 var (
 	Version = noVersion
 	Commit  = noCommit
@@ -26,7 +27,8 @@ func String() string {
 	return fmt.Sprintf("%s (commit %s)", Version, Commit)
 }
 
-// versionOf returns the tag of the commit, or else a pseudo-version: https://go.dev/ref/mod#pseudo-versions
+// versionOf returns the tag of the commit, or else a pseudo-version:
+// https://go.dev/ref/mod#pseudo-versions
 func versionOf(info *debug.BuildInfo) string {
 	if v := info.Main.Version; v != "" && v != "(devel)" {
 		return v
@@ -36,8 +38,8 @@ func versionOf(info *debug.BuildInfo) string {
 
 var pseudoVersion = regexp.MustCompile(`[-.]\d{14}-([0-9a-f]{12})$`)
 
-// commitOf returns the commit in the format of the Makefile. Go records the commit only in a clone. For a downloaded module, the
-// pseudo-version has the start of the commit.
+// commitOf returns the commit in the format of the Makefile. Go records the commit only in a clone.
+// For a downloaded module, the pseudo-version has the start of the commit.
 func commitOf(info *debug.BuildInfo) string {
 	settings := map[string]string{}
 	for _, s := range info.Settings {

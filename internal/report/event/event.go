@@ -1,17 +1,21 @@
-// Package event encodes and decodes the facts of the Kubernetes events that programs read. The speakers and the controller record these events,
-// and "kubectl herald" and the status page read them. The package is pure.
+// Package event encodes and decodes the facts of the Kubernetes events that programs read. The
+// speakers and the controller record these events, and "kubectl herald" and the status page read
+// them. The package is pure.
 //
-// The message of an event is for people, and may be reworded at any time. Programs read the annotation metallb.io/facts, which holds [Facts] as JSON:
+// The message of an event is for people, and may be reworded at any time. Programs read the
+// annotation metallb.io/facts, which holds [Facts] as JSON:
 //
 //	{"version":1,"takeover":{"from":"node-a","to":"node-b","reason":"memberDead","outage":"112ms"}}
 //
-// A new field or a new kind of facts needs no new version, because readers ignore what they do not know. The version grows only if the meaning
-// of a field changes.
+// A new field or a new kind of facts needs no new version, because readers ignore what they do not
+// know. The version grows only if the meaning of a field changes.
 //
-// client-go merges events that have the same object, reason and message, and keeps the annotation of the first one. Facts must therefore hold
-// nothing that the reason and the message do not show: round durations and shorten lists for both alike.
+// client-go merges events that have the same object, reason and message, and keeps the annotation
+// of the first one. Facts must therefore hold nothing that the reason and the message do not show:
+// round durations and shorten lists for both alike.
 //
-// facts.go has the types, event.go the encoding and its limits, and legacy.go reads the messages of releases that wrote no facts.
+// facts.go has the types, event.go the encoding and its limits, and legacy.go reads the messages of
+// releases that wrote no facts.
 package event
 
 import (
@@ -28,7 +32,8 @@ const Annotation = "metallb.io/facts"
 
 const (
 	version = 1
-	// maxBytes limits the annotation. The largest facts, a PodRemoval with the longest names that Kubernetes allows, fit into it.
+	// maxBytes limits the annotation. The largest facts, a PodRemoval with the longest names that
+	// Kubernetes allows, fit into it.
 	maxBytes = 8 << 10
 )
 
@@ -63,8 +68,8 @@ func Encode(facts Facts) map[string]string {
 	return map[string]string{Annotation: string(text)}
 }
 
-// Decode returns the facts of an event. They are empty if the event has none. It returns an error if the annotation is invalid or has
-// another version.
+// Decode returns the facts of an event. They are empty if the event has none. It returns an error
+// if the annotation is invalid or has another version.
 func Decode(e *corev1.Event) (Facts, error) {
 	text, annotated := e.Annotations[Annotation]
 	if !annotated {

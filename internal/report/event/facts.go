@@ -31,7 +31,8 @@ type Announcement struct {
 	Node lb.NodeName `json:"node"`
 	// Protocol is [Layer2] or "bgp".
 	Protocol string `json:"protocol"`
-	// Several means that the Service has several addresses of one family, so other nodes may go on announcing it over layer 2.
+	// Several means that the Service has several addresses of one family, so other nodes may go on
+	// announcing it over layer 2.
 	Several bool `json:"several,omitempty"`
 }
 
@@ -44,7 +45,8 @@ type Takeover struct {
 	Addresses []netip.Addr `json:"addresses,omitempty"`
 	From      lb.NodeName  `json:"from"`
 	To        lb.NodeName  `json:"to"`
-	// Reason says why the previous owner lost the addresses. It is empty if that node is still a candidate.
+	// Reason says why the previous owner lost the addresses. It is empty if that node is still a
+	// candidate.
 	Reason lb.Reason `json:"reason,omitempty"`
 	// Outage says how long no node answered. It is nil if the speaker did not measure that.
 	Outage *metav1.Duration `json:"outage,omitempty"`
@@ -56,7 +58,8 @@ type PodRemoval struct {
 	// Witnesses are the nodes that reported the dead node.
 	Witnesses Names `json:"witnesses"`
 	Pods      Names `json:"pods"`
-	// After is the time since the last answer of the node, without the time for which the reports were under way.
+	// After is the time since the last answer of the node, without the time for which the reports
+	// were under way.
 	After metav1.Duration `json:"after"`
 }
 
@@ -73,7 +76,8 @@ type Filtering struct {
 	ResetAfter *metav1.Duration `json:"resetAfter,omitempty"`
 }
 
-// SessionLoss says that the session of a node with a BGPPeer went down. The reason of the event says why.
+// SessionLoss says that the session of a node with a BGPPeer went down. The reason of the event
+// says why.
 type SessionLoss struct {
 	Node lb.NodeName `json:"node"`
 }

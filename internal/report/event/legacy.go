@@ -11,8 +11,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// These patterns match the messages of Herald up to 3a6cdd68, which wrote no facts. MetalLB writes only the first one. They do not follow
-// today's wording. They also skip "(combined from similar events): ...", because the count and the times of such an event belong to several messages.
+// These patterns match the messages of Herald up to 3a6cdd68, which wrote no facts. MetalLB writes
+// only the first one. They do not follow today's wording. They also skip "(combined from similar
+// events): ...", because the count and the times of such an event belong to several messages.
 var (
 	announcing  = regexp.MustCompile(`^announcing from node "(.+)" with protocol "(\w+)"$`)
 	tookOver    = regexp.MustCompile(`^node "([^"]+)" took over .+ from node "([^"]+)"(?: after ([^:]+))?(?:: (.+))?$`)

@@ -9,7 +9,8 @@ import (
 	"github.com/herald-lb/herald/internal/report/event"
 )
 
-// The messages are those of 3a6cdd68. MetalLB writes the first two. Do not adapt them to today's wording.
+// The messages are those of 3a6cdd68. MetalLB writes the first two. Do not adapt them to today's
+// wording.
 func TestMessagesOfEarlierReleases(t *testing.T) {
 	for message, want := range map[string]event.Facts{
 		`announcing from node "node1" with protocol "layer2"`: {Announcement: &event.Announcement{Node: "node1", Protocol: event.Layer2}},

@@ -18,7 +18,8 @@ import (
 // These tests use the real kernel, in new network namespaces. They need root, iproute2 and ping.
 func TestMain(m *testing.M) { nstest.Main(m.Run) }
 
-// onBridge starts a Responder on a bridge that has the MAC address of its port, and returns a client behind that port.
+// onBridge starts a Responder on a bridge that has the MAC address of its port, and returns a
+// client behind that port.
 func onBridge(t *testing.T) (*Responder, nstest.Neighbor) {
 	t.Helper()
 	const mac = "02:00:00:00:00:01"

@@ -26,7 +26,8 @@ const (
 	request6, reply6 = 128, 129
 )
 
-// Responder answers echo requests. Its setters do not wait for the network, and keep the slices that they get.
+// Responder answers echo requests. Its setters do not wait for the network, and keep the slices
+// that they get.
 type Responder struct {
 	tap   *icmptap.Tap
 	table atomic.Pointer[table]

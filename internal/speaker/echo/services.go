@@ -19,7 +19,8 @@ type ServiceAddress struct {
 	Sources []netip.Prefix
 }
 
-// AddressesOf returns the addresses of a Service that may get answers, given the BGP verdict of this node about it. A deleted Service is nil, and has none.
+// AddressesOf returns the addresses of a Service that may get answers, given the BGP verdict of
+// this node about it. A deleted Service is nil, and has none.
 func AddressesOf(v *plan.View, s *plan.ServiceEndpoints, bgp lb.BGPVerdict) (out []ServiceAddress) {
 	anyPoolAnswers := slices.ContainsFunc(v.Config.Pools, func(p lb.Pool) bool { return p.AnswerPing })
 	if s == nil || s.Service.Foreign || !anyPoolAnswers {

@@ -41,8 +41,8 @@ type table struct {
 // target is an address that this node announces.
 type target struct {
 	services []ServiceAddress
-	// owned means that this node answers all ARP or NDP requests for the address, and "routed" that it advertises the address. With neither, it is a
-	// previous owner.
+	// owned means that this node answers all ARP or NDP requests for the address, and "routed" that
+	// it advertises the address. With neither, it is a previous owner.
 	owned, routed bool
 }
 
@@ -132,9 +132,10 @@ func (t *table) judge(r icmptap.Message, at arrival) icmptap.Result {
 	return answered
 }
 
-// isFirst reports whether this is the one node on the way of a request that answers it. Kernels forward a request that their speaker has
-// answered, so a request from outside belongs to the first node that gets it. A request from a node or its pods belongs to the node that
-// it is sent to: the owner, or the one that a router chooses.
+// isFirst reports whether this is the one node on the way of a request that answers it. Kernels
+// forward a request that their speaker has answered, so a request from outside belongs to the first
+// node that gets it. A request from a node or its pods belongs to the node that it is sent to: the
+// owner, or the one that a router chooses.
 func (t *table) isFirst(r icmptap.Message, at arrival, to target) bool {
 	if inAny(t.ownPods, r.From) {
 		return to.owned

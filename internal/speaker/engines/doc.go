@@ -1,7 +1,9 @@
-// Package engines sets up the parts of the speaker that send and receive on the network: the announcer of layer 2 with its driver, BGP and BFD.
+// Package engines sets up the parts of the speaker that send and receive on the network: the
+// announcer of layer 2 with its driver, BGP and BFD.
 //
-// All other loops of the speaker stop together, with the manager. The engines must not: clients lose no packet only if this node still answers
-// while the next owners take over. [Engines.Run] therefore runs the manager, and stops the engines around it.
+// All other loops of the speaker stop together, with the manager. The engines must not: clients
+// lose no packet only if this node still answers while the next owners take over. [Engines.Run]
+// therefore runs the manager, and stops the engines around it.
 //
 //   - engines.go: how the engines are connected.
 //   - handover.go: in which order they stop, and why.

@@ -29,8 +29,8 @@ import (
 	"github.com/herald-lb/herald/internal/speaker/sessions"
 )
 
-// BFDCommand is the argument that starts the speaker's program as the child process for BFD. BFD has its own process, because
-// its packets must not wait for other work of the speaker.
+// BFDCommand is the argument that starts the speaker's program as the child process for BFD. BFD
+// has its own process, because its packets must not wait for other work of the speaker.
 const BFDCommand = "bfd"
 
 // Settings are the settings of the engines.
@@ -49,7 +49,8 @@ type Settings struct {
 
 // Engines are the parts that send and receive on the network.
 type Engines struct {
-	// Driver decides what layer 2 announces. Add it to the manager: it stops with the manager, and leaves the gossip ring then.
+	// Driver decides what layer 2 announces. Add it to the manager: it stops with the manager, and
+	// leaves the gossip ring then.
 	Driver *driver.Driver
 	BGP    *bgp.Speaker
 	BFD    *bfd.Process
@@ -72,7 +73,8 @@ type Engines struct {
 	leaving wake.Signal
 }
 
-// New returns engines that pass the results of layer 2 to the reporter. "members" is nil if gossip is off.
+// New returns engines that pass the results of layer 2 to the reporter. "members" is nil if gossip
+// is off.
 func New(l log.Logger, s Settings, members *gossip.Members, r *reporter.Reporter) *Engines {
 	e := &Engines{logger: l, nodeStop: &nodeStop{node: s.Node, host: s.Host}, leaving: wake.New()}
 	e.nodeStops = sync.OnceValue(e.nodeStop.hasBegun)
@@ -102,7 +104,8 @@ func (e *Engines) setNeighbors(all []lb.Neighbor) {
 	e.Relay.SetNeighbors(all)
 }
 
-// WatchNode follows the Node, so that BGP can tell at the end whether the whole node shuts down. Call it before Run.
+// WatchNode follows the Node, so that BGP can tell at the end whether the whole node shuts down.
+// Call it before Run.
 func (e *Engines) WatchNode(ctx context.Context, c cache.Cache) error {
 	return kube.OnChange(ctx, c, &corev1.Node{}, e.nodeStop.nodeChanged)
 }
@@ -110,7 +113,8 @@ func (e *Engines) WatchNode(ctx context.Context, c cache.Cache) error {
 // Leaving records that the speaker begins to leave the gossip ring.
 func (e *Engines) Leaving() { e.leaving.Notify() }
 
-// Run runs the engines and the manager until ctx ends or one of them fails, and then hands over to the other nodes.
+// Run runs the engines and the manager until ctx ends or one of them fails, and then hands over to
+// the other nodes.
 func (e *Engines) Run(ctx context.Context, mgr manager.Runnable) error {
 	h := handover{layer2: e.layer2.Start, bgp: e.BGP.Start, bfd: e.BFD.Start, quiet: e.layer2.Quiet, leaving: e.leaving}
 	answering, stopAnswering := context.WithCancel(context.WithoutCancel(ctx)) // ICMP is handled during the handover, too

@@ -13,12 +13,14 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// handoverTime is the time for which this node still answers requests after it left the gossip ring. The next owners have
-// announced the addresses by the end of this time. It does no harm if two nodes answer for a moment: kube-proxy forwards on both.
+// handoverTime is the time for which this node still answers requests after it left the gossip
+// ring. The next owners have announced the addresses by the end of this time. It does no harm if
+// two nodes answer for a moment: kube-proxy forwards on both.
 const handoverTime = 500 * time.Millisecond
 
-// maxOverlap limits how long this node and the next owners both answer requests. The next owners take over as soon as they get the leave message.
-// This node can need another second to leave the ring, because gossip repeats that message.
+// maxOverlap limits how long this node and the next owners both answer requests. The next owners
+// take over as soon as they get the leave message. This node can need another second to leave the
+// ring, because gossip repeats that message.
 const maxOverlap = 750 * time.Millisecond
 
 // handover holds what the shutdown stops. Each function runs until its context ends.
@@ -31,11 +33,14 @@ type handover struct {
 }
 
 // run runs until ctx ends, and then stops the engines in this order:
-//   - BGP stops immediately: routers choose other nodes, and packets that still arrive here are forwarded.
-//   - Layer 2 stops when the manager has stopped and handoverTime has passed. While the manager stops, the speaker leaves the gossip ring.
-//     Layer 2 stops earlier if maxOverlap has passed since the speaker began to leave.
-//   - BFD stops when handoverTime has passed. If BFD ends before a router has read the last BGP message, the router assumes
-//     that the path is broken, and drops routes that it should keep during a restart.
+//   - BGP stops immediately: routers choose other nodes, and packets that still arrive here are
+//     forwarded.
+//   - Layer 2 stops when the manager has stopped and handoverTime has passed. While the manager
+//     stops, the speaker leaves the gossip ring. Layer 2 stops earlier if maxOverlap has passed
+//     since the speaker began to leave.
+//   - BFD stops when handoverTime has passed. If BFD ends before a router has read the last BGP
+//     message, the router assumes that the path is broken, and drops routes that it should keep
+//     during a restart.
 func (h handover) run(ctx context.Context, l log.Logger, mgr manager.Runnable) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()

@@ -16,7 +16,8 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// The times count from the moment at which the speaker is told to stop, or at which a part fails. The clock is simulated.
+// The times count from the moment at which the speaker is told to stop, or at which a part fails.
+// The clock is simulated.
 func TestTheOrderOfTheShutdown(t *testing.T) {
 	const ms = time.Millisecond
 	type times = map[string]time.Duration

@@ -11,7 +11,8 @@ import (
 	"github.com/herald-lb/herald/internal/process/metrics"
 )
 
-// RegisterMetrics registers the metrics of layer 2, ping, the relay and BFD. "announced" returns the addresses that this node announces.
+// RegisterMetrics registers the metrics of layer 2, ping, the relay and BFD. "announced" returns
+// the addresses that this node announces.
 func (e *Engines) RegisterMetrics(r prometheus.Registerer, announced func() []metrics.Announced) {
 	metrics.RegisterSpeaker(r, announced, e.layer2Metrics)
 	metrics.RegisterConflicts(r, func() []metrics.Conflict { return conflictMetrics(e.Driver.Status().Conflicts) })
@@ -40,8 +41,8 @@ func conflictMetrics(all []lb.Conflict) (out []metrics.Conflict) {
 	return out
 }
 
-// bfdMetrics returns the metrics of BFD. Their labels identify only the router. If a router has two sessions, such as a
-// single-hop and a multi-hop one, their counters are added up.
+// bfdMetrics returns the metrics of BFD. Their labels identify only the router. If a router has two
+// sessions, such as a single-hop and a multi-hop one, their counters are added up.
 func (e *Engines) bfdMetrics() []metrics.Path {
 	type labels struct{ peer, vrf string }
 	byLabels := map[labels]metrics.Path{}

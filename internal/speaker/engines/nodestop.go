@@ -15,8 +15,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// nodeStop detects whether the whole node shuts down, or only the speaker. If the node shuts down, routers with
-// graceful restart must not wait for the speaker.
+// nodeStop detects whether the whole node shuts down, or only the speaker. If the node shuts down,
+// routers with graceful restart must not wait for the speaker.
 type nodeStop struct {
 	node lb.NodeName
 	host string // the address of the node
@@ -33,8 +33,9 @@ func (n *nodeStop) nodeChanged(_, after client.Object) {
 	}
 }
 
-// hasBegun reports whether the node shuts down. Call it when the speaker stops. During a reboot without a drain, the Node still looks healthy.
-// hasBegun therefore also checks whether the kubelet has stopped: the kubelet keeps running if only the speaker stops.
+// hasBegun reports whether the node shuts down. Call it when the speaker stops. During a reboot
+// without a drain, the Node still looks healthy. hasBegun therefore also checks whether the kubelet
+// has stopped: the kubelet keeps running if only the speaker stops.
 func (n *nodeStop) hasBegun() bool { return n.leaves.Load() || n.kubeletHasEnded() }
 
 // kubeletTimeout is long enough to connect to the kubelet on the same node.

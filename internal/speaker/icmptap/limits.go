@@ -12,15 +12,18 @@ const (
 	maxResponsesForSender = 100
 	// maxPackets limits the packets that are read, and so the CPU time and the number of known senders.
 	maxPackets = 20000
-	// floodPackets is the number of packets after which the kernel drops those of a sender. Its packets would otherwise fill the socket, and push
-	// out those of others. The number leaves room for the copies from a routing loop.
+	// floodPackets is the number of packets after which the kernel drops those of a sender. Its
+	// packets would otherwise fill the socket, and push out those of others. The number leaves room
+	// for the copies from a routing loop.
 	floodPackets = 4000
 )
 
 const (
-	// memory is how long a message with a response is remembered at least. A kernel holds a packet for 3 s while it asks for the next hop.
+	// memory is how long a message with a response is remembered at least. A kernel holds a packet
+	// for 3 s while it asks for the next hop.
 	memory = 4 * time.Second
-	// sameMoment is the time in which a message with the same TTL is a copy from another link, and not a repetition by the sender.
+	// sameMoment is the time in which a message with the same TTL is a copy from another link, and
+	// not a repetition by the sender.
 	sameMoment = 100 * time.Millisecond
 )
 
@@ -64,8 +67,8 @@ func (b *budget) countResponse(to netip.Addr, packets int) {
 	b.sendable -= packets
 }
 
-// history recognizes the copies of messages that have got a response. A bridge shows a packet on two links, and a router sends it back until its TTL ends.
-// Config.MaxSent limits its size.
+// history recognizes the copies of messages that have got a response. A bridge shows a packet on
+// two links, and a router sends it back until its TTL ends. Config.MaxSent limits its size.
 type history struct {
 	seed           maphash.Seed
 	current, older map[identity]sighting

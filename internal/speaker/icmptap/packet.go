@@ -9,7 +9,8 @@ import (
 	"github.com/herald-lb/herald/internal/net/rawpacket"
 )
 
-// The lengths of the headers of IPv4 without options (RFC 791), of IPv6 (RFC 8200), and of an ICMP message (RFC 792, RFC 4443).
+// The lengths of the headers of IPv4 without options (RFC 791), of IPv6 (RFC 8200), and of an ICMP
+// message (RFC 792, RFC 4443).
 const (
 	Header4    = 20
 	Header6    = 40
@@ -35,7 +36,8 @@ type Message struct {
 	ICMP []byte
 }
 
-// Parse accepts an IP packet with a whole message of this kind from one host. It accepts no IPv4 options, and no IPv6 extension headers.
+// Parse accepts an IP packet with a whole message of this kind from one host. It accepts no IPv4
+// options, and no IPv6 extension headers.
 func (k Kind) Parse(packet []byte) (m Message, valid bool) {
 	if len(packet) < Header4+HeaderICMP || len(packet) > maxPacket {
 		return Message{}, false
@@ -71,7 +73,8 @@ func (k Kind) parse6(p []byte) (Message, bool) {
 	return m, p[6] == unix.IPPROTO_ICMPV6 && [2]byte(m.ICMP) == k.IPv6
 }
 
-// IsHost reports whether an address can belong to a single other machine (RFC 1122 section 3.2.1.3, RFC 4291).
+// IsHost reports whether an address can belong to a single other machine (RFC 1122 section 3.2.1.3,
+// RFC 4291).
 func IsHost(a netip.Addr) bool {
 	isThisNetwork := a.Is4() && a.As4()[0] == 0
 	isUnicast := a.IsGlobalUnicast() || a.IsLinkLocalUnicast()

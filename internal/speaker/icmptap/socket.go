@@ -19,8 +19,9 @@ import (
 
 // socket is one packet socket for all links and protocols.
 //
-// The kernel runs the filter of such a socket before it handles a packet, and copies only what passes. A socket for IP alone may get its turn after
-// the IP layer, which then has to copy each packet that it forwards.
+// The kernel runs the filter of such a socket before it handles a packet, and copies only what
+// passes. A socket for IP alone may get its turn after the IP layer, which then has to copy each
+// packet that it forwards.
 type socket struct {
 	*os.File
 	raw syscall.RawConn
@@ -31,7 +32,8 @@ func openSocket(filter []bpf.Instruction) (*socket, error) {
 	if err != nil {
 		return nil, err
 	}
-	// The option saves a copy of each packet that is sent. Before Linux 4.20, the filter drops these copies.
+	// The option saves a copy of each packet that is sent. Before Linux 4.20, the filter drops
+	// these copies.
 	_ = unix.SetsockoptInt(fd, unix.SOL_PACKET, unix.PACKET_IGNORE_OUTGOING, 1)
 	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, 1<<20) // the default works, too
 	s := &socket{File: os.NewFile(uintptr(fd), "packet:icmp")}
@@ -111,8 +113,8 @@ func spansOf(addresses []netip.Addr) []span {
 	}
 }
 
-// newFilter passes the messages of a kind for the targets that were sent to this node's MAC address. It ends for TCP and UDP after five instructions, or six
-// with IPv6.
+// newFilter passes the messages of a kind for the targets that were sent to this node's MAC
+// address. It ends for TCP and UDP after five instructions, or six with IPv6.
 func newFilter(kind Kind, targets []span, flooders []netip.Addr) []bpf.Instruction {
 	const vlanID = 0xfff
 	drop := bpf.RetConstant{}
@@ -133,7 +135,8 @@ func newFilter(kind Kind, targets []span, flooders []netip.Addr) []bpf.Instructi
 	}
 	program = append(program, bpf.LoadExtension{Num: bpf.ExtType})
 	program = append(program, require(unix.PACKET_HOST)...)
-	// A packet with the tag of a VLAN comes again on the link of that VLAN, if the node has one. Old kernels leave the ID in place then.
+	// A packet with the tag of a VLAN comes again on the link of that VLAN, if the node has one.
+	// Old kernels leave the ID in place then.
 	program = append(program,
 		bpf.LoadExtension{Num: bpf.ExtVLANTagPresent},
 		bpf.JumpIf{Cond: bpf.JumpEqual, Val: 0, SkipTrue: 3},
@@ -155,7 +158,8 @@ func newFilter(kind Kind, targets []span, flooders []netip.Addr) []bpf.Instructi
 // layout has offsets in an IP packet. Those of the addresses point to their last 32 bits.
 type layout struct{ protocol, source, target, message uint32 }
 
-// familyFilter drops all but one kind of message. It leaves the target in the register X, and the source in A.
+// familyFilter drops all but one kind of message. It leaves the target in the register X, and the
+// source in A.
 func familyFilter(at layout, icmp uint32, typeAndCode [2]byte) []bpf.Instruction {
 	return slices.Concat(
 		[]bpf.Instruction{bpf.LoadAbsolute{Off: at.protocol, Size: 1}},

@@ -27,7 +27,8 @@ type Result string
 // The results that all users of a Tap have.
 const (
 	Invalid Result = "invalid"
-	// Duplicate means that this node or another gets the same message at another point of its way, and responds there.
+	// Duplicate means that this node or another gets the same message at another point of its way,
+	// and responds there.
 	Duplicate Result = "duplicate"
 	Limited   Result = "limited"
 	Unsent    Result = "unsent"
@@ -44,7 +45,8 @@ type Config struct {
 	Results []Result
 	// Update is called after [Tap.Changed]. It returns the addresses whose messages are read.
 	Update func() []netip.Addr
-	// Decide gets each valid message, also some for other addresses. It may run at the same time as Update, and must not keep the message.
+	// Decide gets each valid message, also some for other addresses. It may run at the same time as
+	// Update, and must not keep the message.
 	Decide func(Message, Arrival) Decision
 	// Failed reports a failure of the socket, and the time until the next attempt.
 	Failed func(err error, retry time.Duration)
@@ -61,7 +63,8 @@ type Arrival struct {
 // Decision says what to do with a message, limits aside.
 type Decision struct {
 	Result Result
-	// Response is sent to each of the machines, on the link on which the message has arrived. Without machines, only the Result counts.
+	// Response is sent to each of the machines, on the link on which the message has arrived.
+	// Without machines, only the Result counts.
 	Response Message
 	Machines []net.HardwareAddr
 	// Subject is the same for those messages between two addresses that need only one response.
@@ -97,7 +100,8 @@ func (t *Tap) Counts() map[string]uint64 {
 	return out
 }
 
-// Start runs until ctx ends. A failure of the socket does not end it, because Services work without a Tap.
+// Start runs until ctx ends. A failure of the socket does not end it, because Services work without
+// a Tap.
 func (t *Tap) Start(ctx context.Context) {
 	var current *listener
 	defer func() { current.stop() }()
@@ -197,7 +201,8 @@ func (l *listener) renewBudget(now time.Time) {
 	}
 }
 
-// dropFlooders puts the flooders of the budget into the filter. The goroutine wakes at "until", even if no other packet arrives.
+// dropFlooders puts the flooders of the budget into the filter. The goroutine wakes at "until",
+// even if no other packet arrives.
 func (l *listener) dropFlooders(until time.Time) {
 	_ = l.socket.SetReadDeadline(until) // it fails only for a closed socket
 	err := l.changeFilter(func() { l.flooders = l.budget.flooders })

@@ -17,7 +17,8 @@ import (
 	"github.com/herald-lb/herald/internal/speaker/servicestore"
 )
 
-// checkInterval is the time between two checks of the node's kernel settings. The kernel does not report changes of settings.
+// checkInterval is the time between two checks of the node's kernel settings. The kernel does not
+// report changes of settings.
 const checkInterval = 15 * time.Second
 
 // Dependencies are the parts of the speaker that a [Check] works with.
@@ -61,7 +62,8 @@ func (c *Check) Once(ctx context.Context) {
 	c.deps.Host.refresh(ctx) // the link of IPVS is not usable, so it starts no round
 }
 
-// serviceAddresses returns the addresses of all Services, with the links on which this node answers for them.
+// serviceAddresses returns the addresses of all Services, with the links on which this node answers
+// for them.
 func (c *Check) serviceAddresses(links []lb.Link) (out []serviceAddress) {
 	node := c.node
 	c.deps.Layer2.Inspect(func(m *ownership.Machine) {
@@ -98,7 +100,8 @@ func remotePods(node lb.NodeName, svc lb.Service, endpoints []lb.Endpoint, addr 
 	return pods
 }
 
-// report reports the current problems of this node. The event about a problem goes to the first affected Service, if there is one.
+// report reports the current problems of this node. The event about a problem goes to the first
+// affected Service, if there is one.
 func (c *Check) report(links []lb.Link, addresses []serviceAddress) {
 	settings := readNodeSettings(c.root, links)
 	if off := settings.notForwarding(addresses); !slices.Equal(off, c.notForwarding) {

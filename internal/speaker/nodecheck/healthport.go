@@ -21,7 +21,8 @@ import (
 // healthPortTimeout limits one request to a healthCheckNodePort.
 const healthPortTimeout = time.Second
 
-// registeredAddresses returns the InternalIPs and then the ExternalIPs of a Node, or nothing if the Node is unknown.
+// registeredAddresses returns the InternalIPs and then the ExternalIPs of a Node, or nothing if the
+// Node is unknown.
 func registeredAddresses(ctx context.Context, nodes client.Reader, name lb.NodeName) []netip.Addr {
 	var object corev1.Node
 	if err := nodes.Get(ctx, client.ObjectKey{Name: string(name)}, &object); err != nil {
@@ -31,11 +32,12 @@ func registeredAddresses(ctx context.Context, nodes client.Reader, name lb.NodeN
 	return slices.Concat(node.Addresses, node.ExternalAddresses)
 }
 
-// proxyAddress returns the address at which kube-proxy serves the healthCheckNodePorts of the IP family of "like". The result is invalid if the
-// node has no address of that family.
+// proxyAddress returns the address at which kube-proxy serves the healthCheckNodePorts of the IP
+// family of "like". The result is invalid if the node has no address of that family.
 //
-// In nftables mode, kube-proxy by default listens only at the first address of each family in the Node object, and not, for example, at that of
-// the pods' bridge. If the Node object has no address of a family, any address will do.
+// In nftables mode, kube-proxy by default listens only at the first address of each family in the
+// Node object, and not, for example, at that of the pods' bridge. If the Node object has no address
+// of a family, any address will do.
 // https://kubernetes.io/docs/reference/networking/virtual-ips/#migrating-from-iptables-mode-to-nftables
 func proxyAddress(host netip.Addr, registered []netip.Addr, links []lb.Link, like netip.Addr) netip.Addr {
 	if host.IsValid() && host.Is4() == like.Is4() {
@@ -60,8 +62,9 @@ func proxyAddress(host netip.Addr, registered []netip.Addr, links []lb.Link, lik
 	return local[0]
 }
 
-// lacksRules asks at a healthCheckNodePort, and reports whether kube-proxy does not forward to a local endpoint yet. A kube-proxy that accepts the
-// connection but is too busy to answer is too busy to write rules. A port that accepts no connection says nothing: not every proxy opens it.
+// lacksRules asks at a healthCheckNodePort, and reports whether kube-proxy does not forward to a
+// local endpoint yet. A kube-proxy that accepts the connection but is too busy to answer is too
+// busy to write rules. A port that accepts no connection says nothing: not every proxy opens it.
 func lacksRules(ctx context.Context, port netip.AddrPort) bool {
 	ctx, cancel := context.WithTimeout(ctx, healthPortTimeout)
 	defer cancel()

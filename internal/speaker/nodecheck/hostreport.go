@@ -22,7 +22,8 @@ import (
 // HostSettings are the speaker's settings that the controller has to know.
 type HostSettings struct {
 	Node lb.NodeName
-	// GossipPort and MetricsPort are the ports on which the speaker listens. MetricsPort is 0 if there are no metrics.
+	// GossipPort and MetricsPort are the ports on which the speaker listens. MetricsPort is 0 if
+	// there are no metrics.
 	GossipPort, MetricsPort int
 	IgnoreExcludeLabel      bool
 }
@@ -45,7 +46,8 @@ func NewHostReport(s HostSettings, nodes client.Reader, links *link.Watcher, sta
 	return &HostReport{settings: s, nodes: nodes, links: links, state: state, proxy: proxyMode{url: proxyModeURL}}
 }
 
-// Update reports the present state. On a node with the link of IPVS, it can wait for kube-proxy for a second.
+// Update reports the present state. On a node with the link of IPVS, it can wait for kube-proxy for
+// a second.
 func (h *HostReport) Update(ctx context.Context) { h.report(ctx, false) }
 
 // OtherProxy names the node's proxy if that does not use the NAT of netfilter, and is empty
@@ -83,7 +85,8 @@ func (h *HostReport) report(ctx context.Context, askAgain bool) {
 	h.state.UpdateNode(func(n *report.Node) { n.Host = &host })
 }
 
-// describeHost counts a link without a carrier, too: the restart of a switch is no change of the network.
+// describeHost counts a link without a carrier, too: the restart of a switch is no change of the
+// network.
 func describeHost(s HostSettings, links []lb.Link, node lb.Node, usesIPVS bool) lb.Host {
 	gossip := uint16(s.GossipPort)
 	h := lb.Host{Ports: []lb.Port{{Protocol: "TCP", Number: gossip}, {Protocol: "UDP", Number: gossip}}, Translated: slices.Clone(node.ExternalAddresses)}

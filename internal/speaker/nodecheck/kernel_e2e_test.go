@@ -30,7 +30,8 @@ func sysctl(t *testing.T, name, value string) {
 	}
 }
 
-// The default route is on lan0. lan1 has a client of its own, and a router with another client behind it.
+// The default route is on lan0. lan1 has a client of its own, and a router with another client
+// behind it.
 func TestOnlyDroppedClientsOfAServiceAreReported(t *testing.T) {
 	const near, far, service, node = "198.51.100.2", "203.0.113.7", "198.51.100.200", "198.51.100.1"
 	nstest.NewNeighbor(t, "lan0")

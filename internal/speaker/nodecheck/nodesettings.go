@@ -14,8 +14,8 @@ import (
 	"github.com/herald-lb/herald/internal/net/link"
 )
 
-// nodeSettings are the kernel settings of this node that decide whether announced addresses work. A setting
-// that cannot be read counts as correct.
+// nodeSettings are the kernel settings of this node that decide whether announced addresses work. A
+// setting that cannot be read counts as correct.
 type nodeSettings struct {
 	// links holds the settings of each usable link, by name.
 	links map[string]linkSettings
@@ -26,8 +26,9 @@ type nodeSettings struct {
 	route            router
 }
 
-// linkSettings are the settings of one link. The kernel uses the higher value of conf/all and conf/LINK for
-// arp_ignore, arp_announce and rp_filter (Linux, Documentation/networking/ip-sysctl.rst).
+// linkSettings are the settings of one link. The kernel uses the higher value of conf/all and
+// conf/LINK for arp_ignore, arp_announce and rp_filter (Linux,
+// Documentation/networking/ip-sysctl.rst).
 type linkSettings struct {
 	arpIgnore, arpAnnounce, rpFilter int
 	forwarding                       bool
@@ -35,8 +36,8 @@ type linkSettings struct {
 	bridge                           bridgeSettings
 }
 
-// bridgeSettings say whether the packet filter of this node sees the IPv4 and IPv6 packets that pass a bridge (module br_netfilter). It is the
-// zero value for other links.
+// bridgeSettings say whether the packet filter of this node sees the IPv4 and IPv6 packets that
+// pass a bridge (module br_netfilter). It is the zero value for other links.
 type bridgeSettings struct {
 	filters4, filters6 bool
 	ports              int
@@ -46,7 +47,8 @@ func (b bridgeSettings) filters(addr netip.Addr) bool {
 	return addr.Is4() && b.filters4 || addr.Is6() && b.filters6
 }
 
-// readNodeSettings reads the settings from /proc and /sys in the directory root, which is "/" except in tests.
+// readNodeSettings reads the settings from /proc and /sys in the directory root, which is "/"
+// except in tests.
 func readNodeSettings(root string, links []lb.Link) nodeSettings {
 	settings := nodeSettings{
 		links:            map[string]linkSettings{},
@@ -92,7 +94,8 @@ func readBridgeSettings(root, link string) bridgeSettings {
 	return bridgeSettings{filters4: filters("iptables"), filters6: filters("ip6tables"), ports: len(ports)}
 }
 
-// readCounter reads /proc/net/netstat, in which each line of names is followed by a line of their values.
+// readCounter reads /proc/net/netstat, in which each line of names is followed by a line of their
+// values.
 func readCounter(root, name string) int {
 	text, _ := os.ReadFile(filepath.Join(root, "proc/net/netstat"))
 	column := -1

@@ -13,7 +13,8 @@ import (
 
 // nodeProblem is a setting of this node that keeps addresses from working.
 type nodeProblem struct {
-	// setting identifies the problem: the name of the setting and, for a setting of a link, the name of the link.
+	// setting identifies the problem: the name of the setting and, for a setting of a link, the
+	// name of the link.
 	setting string
 	// service is the first affected Service.
 	service lb.ServiceKey
@@ -31,7 +32,8 @@ type serviceAddress struct {
 	layer2 bool
 	// links are the links on which this node announces the address.
 	links []string
-	// dropped means that another node announces the address, and kube-proxy on this node drops packets for it.
+	// dropped means that another node announces the address, and kube-proxy on this node drops
+	// packets for it.
 	dropped bool
 	// remotePods has some pods of other nodes to which this node forwards packets for the address.
 	remotePods []netip.Addr
@@ -65,9 +67,10 @@ func linksByAddress(links []lb.Link) map[netip.Addr]lb.Link {
 	return out
 }
 
-// answeredByKernel returns the problems of a Service address that is also assigned to a link. The kernel then answers requests for the address, even
-// if another node announces it. For IPv4, the kernel answers on all links unless arp_ignore is set. For IPv6, only the link with the address answers.
-// Without an owner in layer 2, as with BGP alone, these answers compete with none.
+// answeredByKernel returns the problems of a Service address that is also assigned to a link. The
+// kernel then answers requests for the address, even if another node announces it. For IPv4, the
+// kernel answers on all links unless arp_ignore is set. For IPv6, only the link with the address
+// answers. Without an owner in layer 2, as with BGP alone, these answers compete with none.
 func (s nodeSettings) answeredByKernel(h serviceAddress, links []lb.Link, owners map[netip.Addr]lb.Link) []nodeProblem {
 	owner, ok := owners[h.addr]
 	if !ok || !h.layer2 {
@@ -94,8 +97,9 @@ func (s nodeSettings) answeredByKernel(h serviceAddress, links []lb.Link, owners
 	}}
 }
 
-// nonStrictARP returns the setting that lets the kernel answer for an address of another link, or use that address as the source of ARP requests.
-// The source matters because neighbors also learn MAC addresses from requests. The result is empty if there is no such setting.
+// nonStrictARP returns the setting that lets the kernel answer for an address of another link, or
+// use that address as the source of ARP requests. The source matters because neighbors also learn
+// MAC addresses from requests. The result is empty if there is no such setting.
 func (s nodeSettings) nonStrictARP(addr netip.Addr, links []lb.Link) string {
 	for _, l := range links {
 		link, ok := s.links[l.Name]
@@ -143,9 +147,10 @@ func (s nodeSettings) notDelivered(h serviceAddress, links []lb.Link) []nodeProb
 	return out
 }
 
-// podBehindSameBridge returns a pod that the clients on a link cannot reach. br_netfilter translates the address while the packet is still in the
-// bridge. If the route to the pod leads to the same bridge, it bridges the packet, and a bridge sends nothing back through the port that it came from
-// (br_nf_pre_routing_finish in Linux, net/bridge/br_netfilter_hooks.c).
+// podBehindSameBridge returns a pod that the clients on a link cannot reach. br_netfilter
+// translates the address while the packet is still in the bridge. If the route to the pod leads to
+// the same bridge, it bridges the packet, and a bridge sends nothing back through the port that it
+// came from (br_nf_pre_routing_finish in Linux, net/bridge/br_netfilter_hooks.c).
 func (s nodeSettings) podBehindSameBridge(h serviceAddress, link string) (pod netip.Addr, found bool) {
 	if !s.links[link].bridge.filters(h.addr) {
 		return netip.Addr{}, false
@@ -165,8 +170,8 @@ func filterProgram(addr netip.Addr) string {
 	return "iptables"
 }
 
-// notBridged returns a problem if kube-proxy drops packets that only pass through a bridge of this node. An example is traffic from virtual machines
-// on this node to the owner of the address.
+// notBridged returns a problem if kube-proxy drops packets that only pass through a bridge of this
+// node. An example is traffic from virtual machines on this node to the owner of the address.
 func (s nodeSettings) notBridged(h serviceAddress, links []lb.Link) []nodeProblem {
 	program := filterProgram(h.addr)
 	for _, l := range links {
@@ -188,7 +193,8 @@ func inNetworkOf(l lb.Link, addr netip.Addr) bool {
 	return slices.ContainsFunc(l.Addrs, func(p netip.Prefix) bool { return !p.IsSingleIP() && p.Masked().Contains(addr) })
 }
 
-// answeredTwice returns a problem if this node announces an address on several links that are all in the network of the address.
+// answeredTwice returns a problem if this node announces an address on several links that are all
+// in the network of the address.
 func answeredTwice(h serviceAddress, links []lb.Link) []nodeProblem {
 	var names []string
 	for _, l := range links {
@@ -219,7 +225,8 @@ func notAnswering(errors []string) []nodeProblem {
 	return out
 }
 
-// notForwarding returns the sysctls that keep packets for an announced address from being forwarded, sorted.
+// notForwarding returns the sysctls that keep packets for an announced address from being
+// forwarded, sorted.
 func (s nodeSettings) notForwarding(addresses []serviceAddress) (settings []string) {
 	for _, h := range addresses {
 		for _, name := range h.links {

@@ -27,7 +27,8 @@ func newReporter(events kube.Recorder) *reporter.Reporter {
 	return reporter.New(log.NewNopLogger(), settings, speakertest.NewCluster(interceptor.Funcs{}), events, prometheus.NewRegistry(), nil)
 }
 
-// healthy returns the settings and links of a node with the default route on eth0, another network on eth1, and kube-proxy's dummy link.
+// healthy returns the settings and links of a node with the default route on eth0, another network
+// on eth1, and kube-proxy's dummy link.
 func healthy() (nodeSettings, []lb.Link) {
 	good := linkSettings{arpIgnore: 1, arpAnnounce: 2, forwarding: true}
 	settings := nodeSettings{links: map[string]linkSettings{"eth0": good, "eth1": good}, forwarding6: true, route: route}

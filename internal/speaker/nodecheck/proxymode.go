@@ -13,12 +13,14 @@ import (
 )
 
 const (
-	// proxyModeURL is where kube-proxy tells its mode, with the default of its flag --metrics-bind-address.
+	// proxyModeURL is where kube-proxy tells its mode, with the default of its flag
+	// --metrics-bind-address.
 	proxyModeURL = "http://127.0.0.1:10249/proxyMode"
 	ciliumLink   = "cilium_host"
 )
 
-// holdsServices reports whether a link has the addresses of Services. A proxy that uses it adds at least that of the Service "kubernetes".
+// holdsServices reports whether a link has the addresses of Services. A proxy that uses it adds at
+// least that of the Service "kubernetes".
 func holdsServices(links []lb.Link, name string) bool {
 	isGlobal := func(p netip.Prefix) bool { return p.Addr().IsGlobalUnicast() }
 	return slices.ContainsFunc(links, func(l lb.Link) bool { return l.Name == name && slices.ContainsFunc(l.Addrs, isGlobal) })

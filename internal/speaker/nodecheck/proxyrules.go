@@ -20,10 +20,12 @@ import (
 // rulesInterval is the pause between two requests to kube-proxy.
 const rulesInterval = 50 * time.Millisecond
 
-// ProxyRules tracks each Service with externalTrafficPolicy Local that has a new endpoint on this node, until kube-proxy forwards to that endpoint.
-// kube-proxy may need a second to write its rules. Meanwhile, other nodes serve the clients, because this node would drop the packets.
+// ProxyRules tracks each Service with externalTrafficPolicy Local that has a new endpoint on this
+// node, until kube-proxy forwards to that endpoint. kube-proxy may need a second to write its
+// rules. Meanwhile, other nodes serve the clients, because this node would drop the packets.
 //
-// kube-proxy answers at the healthCheckNodePort of such a Service. The status is 503 until kube-proxy forwards to a local endpoint.
+// kube-proxy answers at the healthCheckNodePort of such a Service. The status is 503 until
+// kube-proxy forwards to a local endpoint.
 // https://kubernetes.io/docs/tutorials/services/source-ip/#source-ip-for-services-with-type-loadbalancer
 type ProxyRules struct {
 	node lb.NodeName
@@ -39,15 +41,16 @@ type ProxyRules struct {
 
 // rulesCheck is a pending check of the kube-proxy rules for one Service.
 type rulesCheck struct {
-	// addresses has one address of each IP family of the Service, because kube-proxy writes their rules separately. An unused element is invalid.
+	// addresses has one address of each IP family of the Service, because kube-proxy writes their
+	// rules separately. An unused element is invalid.
 	addresses [2]netip.Addr
 	port      uint16
 	until     time.Time
 	missing   bool
 }
 
-// NewProxyRules returns the ProxyRules of a node. "host" is the node's address, and may be invalid. "changed" is called when the result of
-// IsMissing has changed for a Service.
+// NewProxyRules returns the ProxyRules of a node. "host" is the node's address, and may be invalid.
+// "changed" is called when the result of IsMissing has changed for a Service.
 func NewProxyRules(node lb.NodeName, host netip.Addr, nodes client.Reader, links *link.Watcher, changed func(lb.ServiceKey)) *ProxyRules {
 	address := func(ctx context.Context, like netip.Addr) netip.Addr {
 		return proxyAddress(host, registeredAddresses(ctx, nodes, node), links.Links(), like)
@@ -55,7 +58,8 @@ func NewProxyRules(node lb.NodeName, host netip.Addr, nodes client.Reader, links
 	return &ProxyRules{node: node, address: address, changed: changed, added: wake.New(), checks: map[lb.ServiceKey]rulesCheck{}}
 }
 
-// ServiceFound takes a Service that exists when the speaker starts. kube-proxy may not have written its rules yet.
+// ServiceFound takes a Service that exists when the speaker starts. kube-proxy may not have written
+// its rules yet.
 func (r *ProxyRules) ServiceFound(s plan.ServiceEndpoints) {
 	if s.Service.LocalTraffic {
 		r.add(servedOn(r.node, s), false)
@@ -69,8 +73,8 @@ func (r *ProxyRules) ServiceChanged(before, now plan.ServiceEndpoints) {
 	}
 }
 
-// add adds a Service that has an endpoint on this node. If the endpoint is new, the rules count as missing while kube-proxy answers
-// with status 503 or hangs, and at most until the check expires.
+// add adds a Service that has an endpoint on this node. If the endpoint is new, the rules count as
+// missing while kube-proxy answers with status 503 or hangs, and at most until the check expires.
 func (r *ProxyRules) add(s lb.Service, isNew bool) {
 	if s.HealthCheckPort == 0 || len(s.Addresses) == 0 {
 		return
@@ -89,7 +93,8 @@ func (r *ProxyRules) add(s lb.Service, isNew bool) {
 	r.added.Notify()
 }
 
-// servedOn returns a Service with only those addresses whose IP family has a serving endpoint on the node.
+// servedOn returns a Service with only those addresses whose IP family has a serving endpoint on
+// the node.
 func servedOn(node lb.NodeName, s plan.ServiceEndpoints) lb.Service {
 	unserved := func(a netip.Addr) bool { return !serves(s, lb.Endpoint{Node: node, IPv6: a.Is6()}) }
 	s.Service.Addresses = slices.DeleteFunc(slices.Clone(s.Service.Addresses), unserved)
@@ -150,9 +155,10 @@ func (r *ProxyRules) askAll(ctx context.Context) bool {
 	return left
 }
 
-// hasNewEndpoint reports whether a node has just begun to serve a Service with externalTrafficPolicy Local, and another node still serves it.
-// A ready endpoint that follows terminating ones is new, too, if another node has had a ready endpoint meanwhile.
-// Each IP family is checked separately, because it has its own EndpointSlice.
+// hasNewEndpoint reports whether a node has just begun to serve a Service with
+// externalTrafficPolicy Local, and another node still serves it. A ready endpoint that follows
+// terminating ones is new, too, if another node has had a ready endpoint meanwhile. Each IP family
+// is checked separately, because it has its own EndpointSlice.
 func hasNewEndpoint(before, now plan.ServiceEndpoints, node lb.NodeName) bool {
 	if !now.Service.LocalTraffic || before.Service.UID != now.Service.UID {
 		return false
@@ -172,7 +178,8 @@ func beginsToServe(before, now plan.ServiceEndpoints, node lb.NodeName) bool {
 	})
 }
 
-// serves reports whether a Service has a serving endpoint with the same node and IP family as the given endpoint.
+// serves reports whether a Service has a serving endpoint with the same node and IP family as the
+// given endpoint.
 func serves(s plan.ServiceEndpoints, like lb.Endpoint) bool {
 	return slices.ContainsFunc(s.Endpoints, func(e lb.Endpoint) bool { return e.Serving && e.Node == like.Node && e.IPv6 == like.IPv6 })
 }

@@ -20,7 +20,8 @@ func rulesAt(address func(netip.Addr) netip.Addr, changed func(lb.ServiceKey)) *
 	return r
 }
 
-// localService returns a Service with externalTrafficPolicy Local and serving endpoints on the given nodes.
+// localService returns a Service with externalTrafficPolicy Local and serving endpoints on the
+// given nodes.
 func localService(nodes ...lb.NodeName) plan.ServiceEndpoints {
 	s := plan.ServiceEndpoints{Service: lb.Service{Key: speakertest.Key("web"), Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1")}, LocalTraffic: true}}
 	for _, n := range nodes {

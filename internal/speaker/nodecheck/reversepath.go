@@ -14,9 +14,10 @@ import (
 // dropMemory is how long a dropped client is reported, unless the setting or the route changes.
 const dropMemory = 10 * time.Minute
 
-// reversePath finds clients whose packets strict reverse path filtering drops, because the route back to them uses another link (RFC 3704,
-// section 2.2). The setting alone does no harm, and many distributions have it. The kernel's counter of such packets is no proof either: it also
-// counts stray broadcasts. So a rising counter only starts a look at who sends to the addresses of Services.
+// reversePath finds clients whose packets strict reverse path filtering drops, because the route
+// back to them uses another link (RFC 3704, section 2.2). The setting alone does no harm, and many
+// distributions have it. The kernel's counter of such packets is no proof either: it also counts
+// stray broadcasts. So a rising counter only starts a look at who sends to the addresses of Services.
 type reversePath struct {
 	// counter is the last value of IPReversePathFilter.
 	counter int

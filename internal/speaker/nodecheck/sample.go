@@ -21,7 +21,8 @@ const (
 	tcpFlags, tcpSYN                                    = 13, 0x02
 )
 
-// sample collects the IPv4 headers of the first packets for some addresses. They wait in a socket, and wake no thread.
+// sample collects the IPv4 headers of the first packets for some addresses. They wait in a socket,
+// and wake no thread.
 type sample struct{ fd int }
 
 // arrival is one packet of a sample. "link" is the index of the link.
@@ -30,7 +31,8 @@ type arrival struct {
 	link       int
 }
 
-// openSample returns nil if there is nothing to collect, or if the socket cannot be opened. The responder reports a missing permission.
+// openSample returns nil if there is nothing to collect, or if the socket cannot be opened. The
+// responder reports a missing permission.
 func openSample(addresses []netip.Addr) *sample {
 	if len(addresses) == 0 {
 		return nil
@@ -43,7 +45,8 @@ func openSample(addresses []netip.Addr) *sample {
 	return &sample{fd}
 }
 
-// sampleFilter passes the IP header of packets for the addresses. Of a TCP connection, it passes only the first packet.
+// sampleFilter passes the IP header of packets for the addresses. Of a TCP connection, it passes
+// only the first packet.
 func sampleFilter(addresses []netip.Addr) []bpf.Instruction {
 	drop := bpf.RetConstant{}
 	program := []bpf.Instruction{

@@ -14,22 +14,26 @@ import (
 	"github.com/herald-lb/herald/internal/speaker/reporter"
 )
 
-// unsteadyTolerance is the pause tolerance of a node on Wi-Fi or in a VPN. A scan for networks alone silences Wi-Fi for more than 100 ms.
+// unsteadyTolerance is the pause tolerance of a node on Wi-Fi or in a VPN. A scan for networks
+// alone silences Wi-Fi for more than 100 ms.
 const unsteadyTolerance = time.Second
 
-// PauseTolerance finds out how long the other nodes should wait for this node while it is silent, and reports the result.
+// PauseTolerance finds out how long the other nodes should wait for this node while it is silent,
+// and reports the result.
 type PauseTolerance struct {
 	reporter *reporter.Reporter
 	node     lb.NodeName
 	// sys is the directory of sysfs.
 	sys string
-	// fallback applies unless the Node has an annotation. "origin" says where it comes from. "fixed" means that the node's link does not matter.
+	// fallback applies unless the Node has an annotation. "origin" says where it comes from.
+	// "fixed" means that the node's link does not matter.
 	fallback time.Duration
 	origin   string
 	fixed    bool
 }
 
-// NewPauseTolerance reads the network cards from sysfs, which is in the directory "sys". "flag" is nil if the cards decide.
+// NewPauseTolerance reads the network cards from sysfs, which is in the directory "sys". "flag" is
+// nil if the cards decide.
 func NewPauseTolerance(node lb.NodeName, flag *time.Duration, sys string, r *reporter.Reporter) *PauseTolerance {
 	p := &PauseTolerance{reporter: r, node: node, sys: sys, origin: steadyOrigin}
 	card, driver := link.Paravirtual(sys)
@@ -48,7 +52,8 @@ func NewPauseTolerance(node lb.NodeName, flag *time.Duration, sys string, r *rep
 
 const steadyOrigin = "the node has no paravirtual interface"
 
-// followLink sets the fallback by the links with the node's addresses. It stays while no link has one, as during a gap of Wi-Fi.
+// followLink sets the fallback by the links with the node's addresses. It stays while no link has
+// one, as during a gap of Wi-Fi.
 func (p *PauseTolerance) followLink(node lb.Node, links []lb.Link) {
 	ofNode := func(a netip.Prefix) bool { return slices.Contains(node.Addresses, a.Addr()) }
 	for _, l := range links {

@@ -22,21 +22,24 @@ import (
 )
 
 const (
-	// firstSecretRetry is the pause after the first attempt to read a Secret. Each further pause is longer by a quarter, up to secretRetry.
+	// firstSecretRetry is the pause after the first attempt to read a Secret. Each further pause is
+	// longer by a quarter, up to secretRetry.
 	firstSecretRetry = 100 * time.Millisecond
-	// secretRetry is the pause before a Secret is read again after its watch has ended. secretJitter adds a random fraction to the pauses,
-	// so that the speakers of a large cluster do not all read at the same time.
+	// secretRetry is the pause before a Secret is read again after its watch has ended.
+	// secretJitter adds a random fraction to the pauses, so that the speakers of a large cluster do
+	// not all read at the same time.
 	secretRetry  = 8 * time.Second
 	secretJitter = 0.5
 	// secretTimeout limits one read.
 	secretTimeout = time.Second
-	// grantTime is how long the controller may take to give the speakers access to the Secret of a new BGPPeer: see package passwordrole. During
-	// this time, an RBAC denial does not count as an error.
+	// grantTime is how long the controller may take to give the speakers access to the Secret of a
+	// new BGPPeer: see package passwordrole. During this time, an RBAC denial does not count as an
+	// error.
 	grantTime = 2 * time.Second
 )
 
-// Secrets caches the Secrets with BGP passwords. It reads and watches each Secret by name: a single watch would require the permission to list
-// all Secrets of the namespace.
+// Secrets caches the Secrets with BGP passwords. It reads and watches each Secret by name: a single
+// watch would require the permission to list all Secrets of the namespace.
 type Secrets struct {
 	logger    log.Logger
 	client    client.WithWatch
@@ -45,21 +48,24 @@ type Secrets struct {
 	requested wake.Signal
 
 	mu sync.Mutex
-	// secrets holds the requested Secrets by name. An entry is nil until the first read, and has no Type if the Secret does not exist.
+	// secrets holds the requested Secrets by name. An entry is nil until the first read, and has no
+	// Type if the Secret does not exist.
 	secrets map[string]*config.Secret
 	// failing holds the error of the last read of each Secret.
 	failing map[string]error
 }
 
-// NewSecrets returns an empty cache for the Secrets of a namespace. The client must not read from a cache. changed() is called, from several goroutines, when a
-// Secret was read for the first time or has changed.
+// NewSecrets returns an empty cache for the Secrets of a namespace. The client must not read from a
+// cache. changed() is called, from several goroutines, when a Secret was read for the first time or
+// has changed.
 func NewSecrets(l log.Logger, c client.WithWatch, namespace string, changed func()) *Secrets {
 	return &Secrets{logger: l, client: c, namespace: namespace, changed: changed, requested: wake.New(), failing: map[string]error{}}
 }
 
-// Get requests the Secrets with these names, and drops all other Secrets. It returns the last known version of each existing Secret, and an entry
-// with the error for each unreadable Secret. The result "complete" is false until the first read of each Secret has succeeded or failed.
-// Get does not wait for the API server.
+// Get requests the Secrets with these names, and drops all other Secrets. It returns the last known
+// version of each existing Secret, and an entry with the error for each unreadable Secret. The
+// result "complete" is false until the first read of each Secret has succeeded or failed. Get does
+// not wait for the API server.
 func (s *Secrets) Get(names []string) (secrets []config.Secret, complete bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -138,7 +144,8 @@ func (s *Secrets) Start(ctx context.Context) error {
 	}
 }
 
-// readAndWatch keeps a Secret up to date until ctx ends. If RBAC forbids the watch, the method reads the Secret every few seconds.
+// readAndWatch keeps a Secret up to date until ctx ends. If RBAC forbids the watch, the method
+// reads the Secret every few seconds.
 func (s *Secrets) readAndWatch(ctx context.Context, name string) {
 	if !s.awaitFirstRead(ctx, name) {
 		return
@@ -206,8 +213,8 @@ func (s *Secrets) storeEvent(e watch.Event) {
 	}
 }
 
-// store saves a new or changed Secret. If the read failed, the previous version stays in use. If there is no previous version, the entry holds
-// the error until a read succeeds.
+// store saves a new or changed Secret. If the read failed, the previous version stays in use. If
+// there is no previous version, the entry holds the error until a read succeeds.
 func (s *Secrets) store(secret config.Secret, err error) {
 	changed := s.replace(secret, err)
 	if changed {

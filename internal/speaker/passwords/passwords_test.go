@@ -54,7 +54,8 @@ func (w *watches) end() {
 	w.open = nil
 }
 
-// For MetalLB's users, an empty password means that the router uses no password. A Secret without the key "password" is a mistake.
+// For MetalLB's users, an empty password means that the router uses no password. A Secret without
+// the key "password" is a mistake.
 func TestAnEmptyPasswordDiffersFromAMissingOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		missing := basicAuth("missing", "")
@@ -202,7 +203,8 @@ func TestASecretInUseThatCannotBeReadIsLoggedOnce(t *testing.T) {
 					}
 					return c.Get(ctx, key, o, opts...)
 				},
-				// The RBAC roles of older versions do not permit a watch. The Secret is then read every few seconds.
+				// The RBAC roles of older versions do not permit a watch. The Secret is then read
+				// every few seconds.
 				Watch: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) (watch.Interface, error) {
 					return nil, errors.New("no watch")
 				},
@@ -225,8 +227,8 @@ func TestASecretInUseThatCannotBeReadIsLoggedOnce(t *testing.T) {
 	})
 }
 
-// The controller permits the speakers to read a Secret only when a BGPPeer names it. During an upgrade, the controller needs a few
-// seconds to grant this permission.
+// The controller permits the speakers to read a Secret only when a BGPPeer names it. During an
+// upgrade, the controller needs a few seconds to grant this permission.
 func TestASecretIsReadSoonAfterPermissionIsGranted(t *testing.T) {
 	for name, tc := range map[string]struct{ permission, limit time.Duration }{
 		"new BGPPeer": {300 * time.Millisecond, time.Second},
@@ -268,8 +270,9 @@ func TestASecretIsReadSoonAfterPermissionIsGranted(t *testing.T) {
 	}
 }
 
-// countReads returns an API server with the Secrets "a" and "b", and a function that lists the times of all reads of a Secret. The server forbids
-// watches, so that speakers have to read the Secrets again and again.
+// countReads returns an API server with the Secrets "a" and "b", and a function that lists the
+// times of all reads of a Secret. The server forbids watches, so that speakers have to read the
+// Secrets again and again.
 func countReads() (client.WithWatch, func(name string) []time.Time) {
 	var mu sync.Mutex
 	reads := map[string][]time.Time{}

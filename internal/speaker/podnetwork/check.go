@@ -23,7 +23,8 @@ type Check struct {
 	report func(fitness.ByFamily[fitness.Evidence])
 }
 
-// New returns the Check of a node. "nodes" returns all nodes, and is not called at rest. "report" gets the evidence, also if it has not changed.
+// New returns the Check of a node. "nodes" returns all nodes, and is not called at rest. "report"
+// gets the evidence, also if it has not changed.
 func New(l log.Logger, node lb.NodeName, nodes func(context.Context) []Node, report func(fitness.ByFamily[fitness.Evidence])) *Check {
 	return &Check{logger: l, node: node, nodes: nodes, report: report}
 }

@@ -10,12 +10,14 @@ import (
 )
 
 const (
-	// restInterval is the time between two pings while they are answered. An answer is read when the next ping is due, so a fault shows
-	// after up to two intervals.
+	// restInterval is the time between two pings while they are answered. An answer is read when
+	// the next ping is due, so a fault shows after up to two intervals.
 	restInterval = 2 * time.Second
-	// patience is longer than restInterval, by which the moments differ at which two nodes notice a common fault.
+	// patience is longer than restInterval, by which the moments differ at which two nodes notice a
+	// common fault.
 	patience = 3 * time.Second
-	// answerTime is how long a round waits for its answers. The first round is shorter, because a speaker that starts needs a result.
+	// answerTime is how long a round waits for its answers. The first round is shorter, because a
+	// speaker that starts needs a result.
 	answerTime      = 250 * time.Millisecond
 	firstAnswerTime = 20 * time.Millisecond
 	// longestPause limits the pause between two rounds on a node that gets no answers.
@@ -34,7 +36,8 @@ const (
 	resting
 )
 
-// family checks one IP family. It has no clock: the caller calls step when it is due, and adds the answers before.
+// family checks one IP family. It has no clock: the caller calls step when it is due, and adds the
+// answers before.
 type family struct {
 	surveyor
 	nodes func() []Node
@@ -44,14 +47,16 @@ type family struct {
 	sensor fitness.Sensor
 	phase  phase
 	due    fitness.Time
-	// newsAt is the time of the last answer through the pod network, or of the last change of the evidence.
+	// newsAt is the time of the last answer through the pod network, or of the last change of the
+	// evidence.
 	newsAt fitness.Time
 	found  survey
 	// partner is the address that is pinged at rest.
 	partner netip.Addr
 	// answered has a key for each address that has been asked in this phase.
 	answered map[netip.Addr]bool
-	// proven has the peers that have answered through the pod network, and have not been away since. After a boot, a peer may lack its own end.
+	// proven has the peers that have answered through the pod network, and have not been away
+	// since. After a boot, a peer may lack its own end.
 	proven map[peer]bool
 }
 
@@ -98,7 +103,8 @@ func (f *family) ask(addr netip.Addr, send func(netip.Addr)) {
 	send(addr)
 }
 
-// rest follows an answer of the partner. Both families rest until the same moment, so that the process wakes only once.
+// rest follows an answer of the partner. Both families rest until the same moment, so that the
+// process wakes only once.
 func (f *family) rest(now fitness.Time) {
 	f.sensor.Record(true, now)
 	f.newsAt = now
@@ -159,7 +165,8 @@ func (f *family) endRound(now fitness.Time) {
 	f.due = now + f.pause(now)
 }
 
-// judge takes a round in which no peer has answered through the pod network. The missed peers have answered on their ordinary addresses.
+// judge takes a round in which no peer has answered through the pod network. The missed peers have
+// answered on their ordinary addresses.
 func (f *family) judge(missed []peer, now fitness.Time) {
 	evidence := f.sensor.Evidence()
 	neverWorked := evidence == fitness.Unchecked || evidence == fitness.Silent

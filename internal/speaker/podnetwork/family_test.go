@@ -11,7 +11,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// world is a cluster as node 1 sees it. Node N has the address 192.0.2.N, the range 10.244.N.0/24, and a pod.
+// world is a cluster as node 1 sees it. Node N has the address 192.0.2.N, the range 10.244.N.0/24,
+// and a pod.
 type world struct {
 	nodes  []Node
 	routes []route

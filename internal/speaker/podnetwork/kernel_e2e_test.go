@@ -22,7 +22,8 @@ import (
 
 func TestMain(m *testing.M) { nstest.Main(m.Run) }
 
-// startFlannel builds the end of a tunnel on node n, as flannel does. "ranges" is the format of the pod ranges.
+// startFlannel builds the end of a tunnel on node n, as flannel does. "ranges" is the format of the
+// pod ranges.
 func startFlannel(ip func(string), ranges string, n, other int) {
 	here := netip.MustParsePrefix(fmt.Sprintf(ranges, n)).Addr()
 	there := netip.MustParsePrefix(fmt.Sprintf(ranges, other))

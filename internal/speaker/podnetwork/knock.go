@@ -9,7 +9,8 @@ import (
 	"syscall"
 )
 
-// knockPort is the port of the discard service (RFC 863). It is closed nearly everywhere, so the kernel answers and no program notices.
+// knockPort is the port of the discard service (RFC 863). It is closed nearly everywhere, so the
+// kernel answers and no program notices.
 const knockPort = 9
 
 // knocker finds out whether addresses answer TCP. A refusal is an answer.

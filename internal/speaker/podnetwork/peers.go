@@ -30,8 +30,9 @@ type peer struct {
 // survey is what the routes of one IP family show.
 type survey struct {
 	peers []peer
-	// doors has the addresses of each peer for a TCP connection: its own in the pod network, which a firewall may close, and that of a pod, which a
-	// NetworkPolicy may close. A peer without a route has none, because the default gateway might answer in its place.
+	// doors has the addresses of each peer for a TCP connection: its own in the pod network, which
+	// a firewall may close, and that of a pod, which a NetworkPolicy may close. A peer without a
+	// route has none, because the default gateway might answer in its place.
 	doors map[peer][]netip.Addr
 	// anyReady means that the Node of some peer is Ready.
 	anyReady bool
@@ -62,8 +63,9 @@ type place struct {
 	tunnelEnd netip.Addr
 }
 
-// first and second return the addresses that plugins give to the node itself: flannel gives the first one to its tunnel, and the IPAM plugin
-// host-local keeps the second one for the gateway of the pods.
+// first and second return the addresses that plugins give to the node itself: flannel gives the
+// first one to its tunnel, and the IPAM plugin host-local keeps the second one for the gateway of
+// the pods.
 func (p place) first() netip.Addr  { return p.podRange.Masked().Addr() }
 func (p place) second() netip.Addr { return p.first().Next() }
 
@@ -132,7 +134,8 @@ func (s surveyor) isTunnel(r route) bool {
 	return toGateway == r || toGateway == hostRoute
 }
 
-// choose prefers nodes that are Ready, and then those with pods. Among equals, each node begins with the name after its own, which spreads the pings.
+// choose prefers nodes that are Ready, and then those with pods. Among equals, each node begins
+// with the name after its own, which spreads the pings.
 func (s surveyor) choose(nodes []Node, ends map[netip.Addr]netip.Addr) []Node {
 	others := slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool {
 		return n.Name == s.self || len(n.Addresses) == 0 || s.placeOf(n, ends) == place{}
@@ -181,7 +184,8 @@ func (s surveyor) isInPodNetwork(pod netip.Addr, n Node) bool {
 	return pod.Is6() == s.ipv6 && !slices.Contains(n.Addresses, pod)
 }
 
-// routeTo returns the route to the pods of a node. Some plugins ignore the range of the Node, so a route counts for the range only if it is the same.
+// routeTo returns the route to the pods of a node. Some plugins ignore the range of the Node, so a
+// route counts for the range only if it is the same.
 func (s surveyor) routeTo(at place) route {
 	if at.podRange.IsValid() {
 		if r := s.lookUp(at.second()); r.to == at.podRange.Masked() {

@@ -7,7 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// route is the kernel's route to an address. The zero value means that there is none, or only a default route.
+// route is the kernel's route to an address. The zero value means that there is none, or only a
+// default route.
 type route struct {
 	to      netip.Prefix
 	gateway netip.Addr

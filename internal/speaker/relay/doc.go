@@ -1,9 +1,11 @@
-// Package relay passes the ICMP errors "fragmentation needed" and "packet too big" to the other nodes that advertise an address, if its
-// BGPAdvertisement has relayPacketTooBig.
+// Package relay passes the ICMP errors "fragmentation needed" and "packet too big" to the other
+// nodes that advertise an address, if its BGPAdvertisement has relayPacketTooBig.
 //
-// A router may hash such an error to any node (RFC 7690), but only the node that tracks the connection can translate it for the pod. No node knows
-// which one that is. So the [Relay] sends a copy to the MAC address of each. A copy is the same IP packet with a low TTL: the kernel that
-// gets it does the rest, under its own firewall, and needs no speaker. Copies cannot pass a router on their way to a node.
+// A router may hash such an error to any node (RFC 7690), but only the node that tracks the
+// connection can translate it for the pod. No node knows which one that is. So the [Relay] sends a
+// copy to the MAC address of each. A copy is the same IP packet with a low TTL: the kernel that
+// gets it does the rest, under its own firewall, and needs no speaker. Copies cannot pass a router
+// on their way to a node.
 //
 //   - message.go: which errors are valid, and what is their copy?
 //   - relay.go: which nodes get it?

@@ -11,16 +11,19 @@ import (
 // tooBig is "fragmentation needed" (RFC 1191 section 4) and "packet too big" (RFC 4443 section 3.2).
 var tooBig = icmptap.Kind{IPv4: [2]byte{3, 4}, IPv6: [2]byte{2, 0}}
 
-// copyHops is the TTL of a copy. It is just enough for the node that tracks the connection, the node of the pod, and the pod.
+// copyHops is the TTL of a copy. It is just enough for the node that tracks the connection, the
+// node of the pod, and the pod.
 //
-// A node without the connection may forward its copy to the router, which passes it to a node once more. There the TTL ends, and nobody answers an
-// ICMP error (RFC 1812 section 4.3.2.7, RFC 4443 section 2.4). The TTL also marks a copy on all its ways, because it can only fall.
+// A node without the connection may forward its copy to the router, which passes it to a node once
+// more. There the TTL ends, and nobody answers an ICMP error (RFC 1812 section 4.3.2.7, RFC 4443
+// section 2.4). The TTL also marks a copy on all its ways, because it can only fall.
 const copyHops = 3
 
 const (
 	// The smallest MTUs of a link (RFC 791, RFC 8200 section 5).
 	minMTU4, minMTU6 = 68, 1280
-	// minPayload is the part of a packet's payload that each error quotes (RFC 792). It begins with the ports.
+	// minPayload is the part of a packet's payload that each error quotes (RFC 792). It begins with
+	// the ports.
 	minPayload, portsLength = 8, 4
 )
 
@@ -37,8 +40,9 @@ type quote struct {
 	payload  []byte
 }
 
-// subjectOf accepts an error with a possible MTU, about a packet that the receiver of the error has sent to a host. It returns the MTU and the
-// connection: each packet of a burst causes an error, but the pod needs only one.
+// subjectOf accepts an error with a possible MTU, about a packet that the receiver of the error has
+// sent to a host. It returns the MTU and the connection: each packet of a burst causes an error,
+// but the pod needs only one.
 func subjectOf(m icmptap.Message) (subject []byte, valid bool) {
 	mtu, quoted := m.ICMP[4:icmptap.HeaderICMP], m.ICMP[icmptap.HeaderICMP:]
 	var q quote

@@ -17,7 +17,8 @@ import (
 	"github.com/herald-lb/herald/internal/speaker/icmptap"
 )
 
-// maxCopies limits the copies that a node sends in one second. An error costs one for each node that gets it.
+// maxCopies limits the copies that a node sends in one second. An error costs one for each node
+// that gets it.
 const maxCopies = 5000
 
 const (

@@ -38,8 +38,9 @@ func (m *ContestMonitor) Start(ctx context.Context) error {
 	return nil
 }
 
-// contestProblems returns one message for each kind and program. rivals are the nodes that announce the same Services as this node.
-// If there are rivals, the message about ServiceL2Statuses names the rivals instead of the programs.
+// contestProblems returns one message for each kind and program. rivals are the nodes that announce
+// the same Services as this node. If there are rivals, the message about ServiceL2Statuses names
+// the rivals instead of the programs.
 func contestProblems(programs map[string][]string, rivals []string, port int) []string {
 	var out []string
 	for _, kind := range slices.Sorted(maps.Keys(programs)) {

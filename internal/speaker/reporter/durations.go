@@ -36,10 +36,12 @@ type durations struct {
 	tookOver func(takeover)
 }
 
-// creation holds the time at which a Service was created, and the time of its first announcement by any node, as far as this node knows.
+// creation holds the time at which a Service was created, and the time of its first announcement by
+// any node, as far as this node knows.
 type creation struct{ at, announced time.Time }
 
-// bothProtocols is how long the second protocol may announce after the first, and still count as a first announcement.
+// bothProtocols is how long the second protocol may announce after the first, and still count as a
+// first announcement.
 const bothProtocols = time.Second
 
 type measurement struct {
@@ -54,20 +56,24 @@ type takeover struct {
 	service   *corev1.ObjectReference
 	addresses []netip.Addr
 	from      lb.NodeName
-	// reason is the cause of the takeover. It is empty if the other node can still announce, but the election prefers this node.
+	// reason is the cause of the takeover. It is empty if the other node can still announce, but
+	// the election prefers this node.
 	reason lb.Reason
-	// after is the time from when the other node lost the addresses until this node sent its first frame. It is 0 if the other node still serves its clients.
+	// after is the time from when the other node lost the addresses until this node sent its first
+	// frame. It is 0 if the other node still serves its clients.
 	after time.Duration
 	// several means that the Service has several addresses of one family.
 	several bool
 }
 
-// isSameMove reports whether two takeovers differ only in their addresses, so that one event can describe both.
+// isSameMove reports whether two takeovers differ only in their addresses, so that one event can
+// describe both.
 func (t takeover) isSameMove(other takeover) bool {
 	return *t.service == *other.service && t.from == other.from && t.reason == other.reason
 }
 
-// isFailover reports whether the previous owner has lost the address, and this node draws all its clients at once.
+// isFailover reports whether the previous owner has lost the address, and this node draws all its
+// clients at once.
 func isFailover(t ownership.Takeover) bool { return t.Burst && t.Reason != "" }
 
 func newDurations(r prometheus.Registerer, tookOver func(takeover)) *durations {
@@ -101,7 +107,8 @@ func (d *durations) markAnnounced(key lb.ServiceKey, now time.Time) {
 	}
 }
 
-// isFirst reports whether a marked announcement is the first of a new Service, and when the Service was created. The caller holds the lock.
+// isFirst reports whether a marked announcement is the first of a new Service, and when the Service
+// was created. The caller holds the lock.
 func (d *durations) isFirst(key lb.ServiceKey, now time.Time) (created time.Time, first bool) {
 	c, known := d.created[key]
 	return c.at, known && now.Sub(c.announced) < bothProtocols
@@ -122,7 +129,8 @@ func (d *durations) bgpChanged(changes []BGPChange) {
 	}
 }
 
-// layer2Changed begins the measurements that end with the first frame for an address. It returns the takeovers without such a frame.
+// layer2Changed begins the measurements that end with the first frame for an address. It returns
+// the takeovers without such a frame.
 func (d *durations) layer2Changed(r driver.Result) (quiet []takeover) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

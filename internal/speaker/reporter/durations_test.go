@@ -34,8 +34,8 @@ func ownedBy(node lb.NodeName) []lb.AddressOwner {
 // died is a step in which the owner of the address fails.
 type died struct{}
 
-// Each step is one of these events: a Service gets a new verdict or is deleted, its owner fails, or a frame is sent. The steps are one second apart.
-// The expected durations are in seconds.
+// Each step is one of these events: a Service gets a new verdict or is deleted, its owner fails, or
+// a frame is sent. The steps are one second apart. The expected durations are in seconds.
 func TestMeasuredDurations(t *testing.T) {
 	const frame, first, failover = "frame", "metallb_speaker_first_announcement_duration_seconds ", "metallb_layer2_failover_duration_seconds "
 	for name, tc := range map[string]struct {
@@ -96,7 +96,8 @@ func TestMeasuredDurations(t *testing.T) {
 
 var failedOver = ownership.Takeover{Service: &lb.Service{Key: speakertest.Key("web")}, Address: announced.Address, From: "node-b", Reason: lb.MemberDead, Gained: true, Burst: true}
 
-// sums returns the sum of each histogram that has samples. The key is the histogram's name and label value.
+// sums returns the sum of each histogram that has samples. The key is the histogram's name and
+// label value.
 func sums(t *testing.T, r *prometheus.Registry) map[string]float64 {
 	t.Helper()
 	families, err := r.Gather()

@@ -55,7 +55,8 @@ type Reporter struct {
 	hasSpeaker     func(lb.NodeName) bool
 	// layer2Started is set when layer 2 has decided about all Services.
 	layer2Started atomic.Bool
-	// failedOver counts the Services whose clients this node has just taken from a node that has failed.
+	// failedOver counts the Services whose clients this node has just taken from a node that has
+	// failed.
 	failedOver atomic.Int64
 
 	added   wake.Signal
@@ -89,7 +90,8 @@ type Settings struct {
 	Node               lb.NodeName
 }
 
-// New returns a Reporter, and registers the metrics that it updates. hasSpeaker reports whether a speaker runs on a node.
+// New returns a Reporter, and registers the metrics that it updates. hasSpeaker reports whether a
+// speaker runs on a node.
 func New(l log.Logger, s Settings, c cluster.Cluster, events kube.Recorder, registry prometheus.Registerer, hasSpeaker func(lb.NodeName) bool) *Reporter {
 	guard := status.NewGuard(c.GetAPIReader(), nil)
 	state := reporting.NewConfigurationState(l, c, guard, s.Namespace, kube.SpeakerReporter(s.PodName, s.Node))
@@ -141,8 +143,9 @@ func (r *Reporter) ReportNode(reason lb.Reason, problems []reporting.NodeProblem
 	r.problems.ReportNode(reason, problems)
 }
 
-// ReportProblems reports the problems of the configuration. All speakers see the problems of a BGP object, but only one speaker records the events:
-// the first live speaker on the nodes that the object selects. The controller records the events for pools and L2Advertisements.
+// ReportProblems reports the problems of the configuration. All speakers see the problems of a BGP
+// object, but only one speaker records the events: the first live speaker on the nodes that the
+// object selects. The controller records the events for pools and L2Advertisements.
 func (r *Reporter) ReportProblems(o config.Objects, problems []lb.Problem) {
 	r.metrics.Loaded(len(problems) > 0)
 	r.problems.Report(o, problems, func(ref lb.ObjectRef) bool {
@@ -155,7 +158,8 @@ func (r *Reporter) ReportProblems(o config.Objects, problems []lb.Problem) {
 	})
 }
 
-// ReportNodeProblems reports all problems of this node that have the given reason. The events are recorded on the Node object.
+// ReportNodeProblems reports all problems of this node that have the given reason. The events are
+// recorded on the Node object.
 func (r *Reporter) ReportNodeProblems(reason lb.Reason, messages []string) {
 	problems := make([]reporting.NodeProblem, len(messages))
 	for i, m := range messages {
@@ -170,7 +174,8 @@ func (r *Reporter) AddBGP(changes []BGPChange, complete bool) {
 	r.add(results{bgp: changes, bgpComplete: complete})
 }
 
-// AddLayer2 queues the result of a step. Call it before the announcer gets the result: the announcer may send the first frame immediately.
+// AddLayer2 queues the result of a step. Call it before the announcer gets the result: the
+// announcer may send the first frame immediately.
 func (r *Reporter) AddLayer2(result driver.Result) {
 	if s := result.Status; s != nil { // clients wait for the silences, and new Services for the probe, so these must not wait for the other reports
 		r.state.UpdateNode(func(n *report.Node) {
@@ -194,7 +199,8 @@ func (r *Reporter) AddLayer2(result driver.Result) {
 	}
 }
 
-// add queues results. Reporting 10,000 Services takes a second or more, and the next decision must not wait for that.
+// add queues results. Reporting 10,000 Services takes a second or more, and the next decision must
+// not wait for that.
 func (r *Reporter) add(result results) {
 	r.mu.Lock()
 	r.pending = append(r.pending, result)
@@ -202,8 +208,9 @@ func (r *Reporter) add(result results) {
 	r.added.Notify()
 }
 
-// failoverPause lets a failover have the CPUs and the API server first. Its gratuitous frames and the removal of dead pods end an outage, while
-// status objects and events only describe it. The pause grows with the number of moved Services.
+// failoverPause lets a failover have the CPUs and the API server first. Its gratuitous frames and
+// the removal of dead pods end an outage, while status objects and events only describe it. The
+// pause grows with the number of moved Services.
 const (
 	failoverPause        = 300 * time.Millisecond
 	pausePerMove         = time.Millisecond
@@ -226,7 +233,8 @@ func (r *Reporter) Start(ctx context.Context) error {
 	}
 }
 
-// ReportPending reports the queued results now. It stops early if ctx ends, so that it does not delay the shutdown.
+// ReportPending reports the queued results now. It stops early if ctx ends, so that it does not
+// delay the shutdown.
 func (r *Reporter) ReportPending(ctx context.Context) {
 	r.mu.Lock()
 	pending := r.pending
@@ -245,11 +253,13 @@ func (r *Reporter) ReportPending(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		// Moves are reported last, because client-go drops events when there are too many at once. The other events matter more.
+		// Moves are reported last, because client-go drops events when there are too many at once.
+		// The other events matter more.
 		for _, move := range result.moves {
 			move.report(r.events, r.node)
 		}
-		// After the first complete decision, the status objects that an earlier speaker of this node left behind may be deleted.
+		// After the first complete decision, the status objects that an earlier speaker of this
+		// node left behind may be deleted.
 		if result.status != nil && result.status.Started {
 			r.reportNode(*result.status)
 			r.layer2Statuses.Decided()
@@ -340,8 +350,8 @@ func (r *Reporter) reportBGP(c BGPChange) {
 	}
 }
 
-// reportAnnouncement logs which addresses or prefixes a protocol announces. It also records an event when the node
-// begins to announce one of them.
+// reportAnnouncement logs which addresses or prefixes a protocol announces. It also records an
+// event when the node begins to announce one of them.
 func reportAnnouncement[T comparable](r *Reporter, key lb.ServiceKey, svc *lb.Service, protocol string, before, now []T, reason lb.Reason, why string) {
 	switch {
 	case slices.ContainsFunc(now, func(added T) bool { return !slices.Contains(before, added) }):
@@ -359,8 +369,8 @@ func reportAnnouncement[T comparable](r *Reporter, key lb.ServiceKey, svc *lb.Se
 	}
 }
 
-// report records an event about a takeover by this node: the previous owner, the reason, and the time for which no node
-// answered.
+// report records an event about a takeover by this node: the previous owner, the reason, and the
+// time for which no node answered.
 func (t takeover) report(events kube.Recorder, node lb.NodeName) {
 	message := fmt.Sprintf("node %q took over %s from node %q", node, lb.JoinAddresses(t.addresses), t.from)
 	facts := event.Takeover{From: t.from, To: node, Reason: t.reason}

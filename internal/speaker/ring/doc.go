@@ -1,11 +1,14 @@
-// Package ring connects gossip (internal/l2/gossip) with Kubernetes: it finds the other speakers, keeps the key up to date, and reports
-// the speakers that this one cannot reach. What gossip means for addresses is decided in internal/l2/ownership.
+// Package ring connects gossip (internal/l2/gossip) with Kubernetes: it finds the other speakers,
+// keeps the key up to date, and reports the speakers that this one cannot reach. What gossip means
+// for addresses is decided in internal/l2/ownership.
 //
-// If gossip is off, [NewMembers] returns nil. All other constructors accept that, and their loops then end at once.
+// If gossip is off, [NewMembers] returns nil. All other constructors accept that, and their loops
+// then end at once.
 //
 //   - members.go: how gossip is set up, and what a speaker tells the others when it leaves.
 //   - speakerpods.go: how the other speakers are found, and whether this one has a predecessor.
 //   - key.go: how a new key gets into a running speaker.
 //   - monitor.go: which speakers are unreachable, and why.
-//   - nodeaddress.go: whether the node has a new address. The speaker then exits, and the kubelet starts it again.
+//   - nodeaddress.go: whether the node has a new address. The speaker then exits, and the kubelet
+//     starts it again.
 package ring

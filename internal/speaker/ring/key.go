@@ -18,21 +18,25 @@ import (
 	"github.com/herald-lb/herald/internal/l2/gossip"
 )
 
-// KeyUpdater keeps the gossip key up to date. The key is in a Secret that is mounted as a file. After the Secret changes, the kubelet takes up to
-// two minutes to update the file in running pods, but a new pod starts with the new key. The running speakers then cannot decrypt the messages of
-// the new speaker, so they read the Secret from the API server. Otherwise, the new speaker would announce as if it were alone.
+// KeyUpdater keeps the gossip key up to date. The key is in a Secret that is mounted as a file.
+// After the Secret changes, the kubelet takes up to two minutes to update the file in running pods,
+// but a new pod starts with the new key. The running speakers then cannot decrypt the messages of
+// the new speaker, so they read the Secret from the API server. Otherwise, the new speaker would
+// announce as if it were alone.
 type KeyUpdater struct {
 	logger   log.Logger
 	settings Settings
 	members  *gossip.Members // nil if gossip is off
 	api      client.Reader
-	// file is the last content of the key file. It may be older than the field "key", which is the key in use.
+	// file is the last content of the key file. It may be older than the field "key", which is the
+	// key in use.
 	file, key []byte
 }
 
-// keyInterval is the time between two reads of the key file. It is also the minimum time between two reads of the Secret, because anybody can trigger
-// a read with a wrongly encrypted message. keyInterval is also the timeout for reading the Secret. This timeout must be long, because a new speaker is
-// alone until a read succeeds.
+// keyInterval is the time between two reads of the key file. It is also the minimum time between
+// two reads of the Secret, because anybody can trigger a read with a wrongly encrypted message.
+// keyInterval is also the timeout for reading the Secret. This timeout must be long, because a new
+// speaker is alone until a read succeeds.
 const keyInterval = 10 * time.Second
 
 // NewKeyUpdater returns a KeyUpdater. "members" is nil if gossip is off.

@@ -25,7 +25,8 @@ type testKey struct {
 	log    strings.Builder
 }
 
-// newTestKey returns a testKey for a speaker that uses the key "old". The speaker's pod mounts the Secret.
+// newTestKey returns a testKey for a speaker that uses the key "old". The speaker's pod mounts the
+// Secret.
 func newTestKey(t *testing.T) *testKey {
 	t.Helper()
 	k := &testKey{T: t, secret: &corev1.Secret{

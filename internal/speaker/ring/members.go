@@ -86,8 +86,9 @@ func NewMembers(l log.Logger, s Settings, api, cache client.Reader, hooks Hooks)
 	return m, nil
 }
 
-// mayReturn reports whether the other nodes should wait for a new speaker on this node. Waiting keeps client connections open. The DaemonSet
-// replaces a deleted pod, but not a pod that stops together with its node. If the API server does not answer in time, the others should wait only if
+// mayReturn reports whether the other nodes should wait for a new speaker on this node. Waiting
+// keeps client connections open. The DaemonSet replaces a deleted pod, but not a pod that stops
+// together with its node. If the API server does not answer in time, the others should wait only if
 // pings work. Otherwise, they would not notice a shutdown of this node.
 func mayReturn(l log.Logger, pods client.Reader, s Settings, pinged func() bool) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), replacedTimeout)
@@ -103,8 +104,8 @@ func mayReturn(l log.Logger, pods client.Reader, s Settings, pinged func() bool)
 // replacedTimeout bounds how long the API server may delay the shutdown of the speaker.
 const replacedTimeout = 300 * time.Millisecond
 
-// HasSpeaker returns a function that reports whether a speaker runs on a node. Its argument is a node name or its kube.NodeLabel. If gossip is
-// off, the result is always true.
+// HasSpeaker returns a function that reports whether a speaker runs on a node. Its argument is a
+// node name or its kube.NodeLabel. If gossip is off, the result is always true.
 func HasSpeaker(m *gossip.Members) func(lb.NodeName) bool {
 	return func(node lb.NodeName) bool {
 		return m == nil || slices.ContainsFunc(m.Alive(), func(o gossip.Member) bool { return kube.NodeLabel(lb.NodeName(o.Name)) == kube.NodeLabel(node) })

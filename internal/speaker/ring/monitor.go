@@ -23,8 +23,9 @@ import (
 	"github.com/herald-lb/herald/internal/speaker/reporter"
 )
 
-// Monitor reports the speakers that this speaker cannot reach. Without this report, users would not notice a
-// blocked gossip port: all pods stay Ready, although several nodes answer for the same address.
+// Monitor reports the speakers that this speaker cannot reach. Without this report, users would not
+// notice a blocked gossip port: all pods stay Ready, although several nodes answer for the same
+// address.
 type Monitor struct {
 	reporter *reporter.Reporter
 	logger   log.Logger
@@ -37,7 +38,8 @@ type Monitor struct {
 	unreachable atomic.Pointer[map[gossip.Obstacle][]string]
 }
 
-// obstacles lists all reasons why a speaker can be unreachable, in the order in which they are reported.
+// obstacles lists all reasons why a speaker can be unreachable, in the order in which they are
+// reported.
 var obstacles = []gossip.Obstacle{gossip.TCP, gossip.UDP, gossip.OtherKey}
 
 // NewMonitor returns a Monitor that reads the Nodes from a cache. The members are nil if gossip is off.
@@ -51,8 +53,8 @@ func NewMonitor(l log.Logger, s Settings, m *gossip.Members, nodes client.Reader
 // checkInterval is the time between two reports of problems.
 const checkInterval = 10 * time.Second
 
-// Start runs until ctx ends, or until the address of the node changes. After such a change, the kubelet starts the
-// speaker again, with the new address for gossip and BGP.
+// Start runs until ctx ends, or until the address of the node changes. After such a change, the
+// kubelet starts the speaker again, with the new address for gossip and BGP.
 func (m *Monitor) Start(ctx context.Context) error {
 	for m.members != nil && wake.Pause(ctx, checkInterval) {
 		m.report(ctx, m.members.Reach().Unreachable)
@@ -84,8 +86,8 @@ func (m *Monitor) report(ctx context.Context, unreachable []gossip.Unreachable) 
 	m.reporter.ReportNodeProblems(lb.SpeakersUnreachable, reachProblems(found, m.settings.BindPort))
 }
 
-// unreachableNodes returns the sorted names of the nodes with unreachable speakers, grouped by reason. It leaves out nodes that are not Ready:
-// Kubernetes already reports these nodes.
+// unreachableNodes returns the sorted names of the nodes with unreachable speakers, grouped by
+// reason. It leaves out nodes that are not Ready: Kubernetes already reports these nodes.
 func unreachableNodes(unreachable []gossip.Unreachable, nodes []corev1.Node) map[gossip.Obstacle][]string {
 	names := map[gossip.Obstacle][]string{}
 	for _, u := range unreachable {
@@ -118,7 +120,8 @@ func reachProblems(unreachable map[gossip.Obstacle][]string, port int) []string 
 	return out
 }
 
-// nodeOf returns the name of the node that has the given address, and whether that node is Ready. A deleted node counts as not Ready.
+// nodeOf returns the name of the node that has the given address, and whether that node is Ready. A
+// deleted node counts as not Ready.
 func nodeOf(addr netip.Addr, nodes []corev1.Node) (name string, ready bool) {
 	for i := range nodes {
 		if slices.ContainsFunc(nodes[i].Status.Addresses, func(a corev1.NodeAddress) bool { return a.Address == addr.String() }) {

@@ -12,8 +12,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// newAddress returns the new address of this node if the node has lost the address that gossip uses. For example, a DHCP server may have assigned
-// another address. The result is invalid if nothing has changed.
+// newAddress returns the new address of this node if the node has lost the address that gossip
+// uses. For example, a DHCP server may have assigned another address. The result is invalid if
+// nothing has changed.
 func (m *Monitor) newAddress(ctx context.Context) netip.Addr {
 	var node corev1.Node
 	err := m.nodes.Get(ctx, client.ObjectKey{Name: string(m.settings.Node)}, &node)
@@ -25,8 +26,9 @@ func (m *Monitor) newAddress(ctx context.Context) netip.Addr {
 	return replacement(m.members.Addr().Addr(), node.Status.Addresses, present)
 }
 
-// replacement returns the address that replaces old: the node's new InternalIP of the same family, as Kubernetes reports it. The
-// result is invalid while an interface still has the old address, or no interface has the new address yet.
+// replacement returns the address that replaces old: the node's new InternalIP of the same family,
+// as Kubernetes reports it. The result is invalid while an interface still has the old address, or
+// no interface has the new address yet.
 func replacement(old netip.Addr, reported []corev1.NodeAddress, present []net.Addr) netip.Addr {
 	if contains(present, old) {
 		return netip.Addr{}

@@ -22,8 +22,8 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// speakerPods finds the speakers by their pods. It asks the API server each time: older RBAC roles let speakers list pods, but not
-// watch them.
+// speakerPods finds the speakers by their pods. It asks the API server each time: older RBAC roles
+// let speakers list pods, but not watch them.
 type speakerPods struct {
 	api, cache client.Reader
 	settings   Settings
@@ -58,8 +58,8 @@ func (s *speakerPods) addresses(ctx context.Context) ([]string, error) {
 	return lb.SortedSet(out), nil
 }
 
-// list returns the speaker pods. During a switch between the manifest and the Helm chart, the pods have different labels, but must still form
-// one ring.
+// list returns the speaker pods. During a switch between the manifest and the Helm chart, the pods
+// have different labels, but must still form one ring.
 func (s *speakerPods) list(ctx context.Context) (pods []corev1.Pod, err error) {
 	// A new speaker announces after a few failed lists, so each of them uses its whole time.
 	ctx = access.WithRetries(ctx)
@@ -69,7 +69,8 @@ func (s *speakerPods) list(ctx context.Context) (pods []corev1.Pod, err error) {
 		selectors[selector.String()] = selector
 	}
 	for _, selector := range selectors {
-		// Read from the cache of the API server, and not from etcd. This limits the load: while a speaker is missing, all other speakers list the pods.
+		// Read from the cache of the API server, and not from etcd. This limits the load: while a
+		// speaker is missing, all other speakers list the pods.
 		var list corev1.PodList
 		err := s.api.List(ctx, &list, client.InNamespace(s.settings.Namespace), client.MatchingLabelsSelector{Selector: selector},
 			&client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}})
@@ -82,14 +83,16 @@ func (s *speakerPods) list(ctx context.Context) (pods []corev1.Pod, err error) {
 }
 
 const (
-	// replacementTime is how long a DaemonSet may take to create a pod after it has deleted the previous one.
+	// replacementTime is how long a DaemonSet may take to create a pod after it has deleted the
+	// previous one.
 	replacementTime = 500 * time.Millisecond
 	// bootTime is how long a node may take from its boot to the start of its first speaker.
 	bootTime = 5 * time.Minute
 )
 
-// describe returns the nodes that have a speaker pod, and whether this speaker has a predecessor. If all pods were deleted at once, some nodes may
-// be between two pods, so describe looks again after a moment.
+// describe returns the nodes that have a speaker pod, and whether this speaker has a predecessor.
+// If all pods were deleted at once, some nodes may be between two pods, so describe looks again
+// after a moment.
 func (s *speakerPods) describe(ctx context.Context, pods []corev1.Pod) (out ownership.Pods) {
 	var nodes corev1.NodeList
 	if err := s.cache.List(ctx, &nodes, client.UnsafeDisableDeepCopy); err != nil {
@@ -115,8 +118,9 @@ func (s *speakerPods) describe(ctx context.Context, pods []corev1.Pod) (out owne
 	return out
 }
 
-// restarted reports whether a speaker has probably run on this node since it booted. That is so if this container has restarted, or if a pool is
-// older than this pod: an installation creates the pods first.
+// restarted reports whether a speaker has probably run on this node since it booted. That is so if
+// this container has restarted, or if a pool is older than this pod: an installation creates the
+// pods first.
 func (s *speakerPods) restarted(ctx context.Context, pods []corev1.Pod) bool {
 	i := slices.IndexFunc(pods, func(p corev1.Pod) bool { return p.Name == s.settings.PodName })
 	if i < 0 || s.uptime() < bootTime {
@@ -130,7 +134,8 @@ func (s *speakerPods) restarted(ctx context.Context, pods []corev1.Pod) bool {
 		slices.ContainsFunc(pools.Items, func(p v1beta1.IPAddressPool) bool { return p.CreationTimestamp.Before(&pods[i].CreationTimestamp) })
 }
 
-// nodeOfPod returns the node of a pod. Until the pod is scheduled, only the affinity that its DaemonSet has set names the node.
+// nodeOfPod returns the node of a pod. Until the pod is scheduled, only the affinity that its
+// DaemonSet has set names the node.
 func nodeOfPod(p *corev1.Pod) string {
 	a := p.Spec.Affinity
 	if p.Spec.NodeName != "" || a == nil || a.NodeAffinity == nil || a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution == nil {

@@ -42,7 +42,8 @@ func TestSpeakersAreFoundByTheLabelsOfTheirPods(t *testing.T) {
 	}
 }
 
-// During a switch between the manifest and the Helm chart, the old and the new speakers have different labels, but must form one ring.
+// During a switch between the manifest and the Helm chart, the old and the new speakers have
+// different labels, but must form one ring.
 func TestSpeakersOfAnotherInstallerAreFound(t *testing.T) {
 	pod := func(name, ip string, of labels.Set) *corev1.Pod {
 		return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "metallb-system", Name: name, Labels: of}, Status: corev1.PodStatus{PodIP: ip}}
@@ -62,8 +63,8 @@ func TestSpeakersOfAnotherInstallerAreFound(t *testing.T) {
 			t.Errorf("a speaker with labels %s finds (-want +got):\n%s%v", own, diff, err)
 		}
 	}
-	// Each speaker makes 2 List calls, one for each selector in "installers". The chart's speaker makes a third call, because its own selector
-	// is not in that list.
+	// Each speaker makes 2 List calls, one for each selector in "installers". The chart's speaker
+	// makes a third call, because its own selector is not in that list.
 	if want := 2 + 3; lists != want {
 		t.Errorf("%d List calls, want %d", lists, want)
 	}

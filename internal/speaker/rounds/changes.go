@@ -8,7 +8,8 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// Changes collects what changed since the last round. Several changes of one Service are merged into one entry.
+// Changes collects what changed since the last round. Several changes of one Service are merged
+// into one entry.
 type Changes struct {
 	// pending wakes the speaker when there are new changes.
 	pending wake.Signal
@@ -22,8 +23,8 @@ type batch struct {
 	services map[lb.ServiceKey]struct{}
 	// all is true if the changes can affect every decision.
 	all bool
-	// lastValid is set if the controller has stored the last valid version of an object. This write follows every edit, but rarely changes the
-	// configuration in use.
+	// lastValid is set if the controller has stored the last valid version of an object. This write
+	// follows every edit, but rarely changes the configuration in use.
 	lastValid bool
 	// regraded is set if the fitness of a node may have changed.
 	regraded bool

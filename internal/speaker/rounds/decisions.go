@@ -11,8 +11,9 @@ import (
 	"github.com/herald-lb/herald/internal/speaker/servicestore"
 )
 
-// decisions keeps this node's BGP verdicts about all Services, and the routes to advertise. It stores the results
-// separately for each Service, so that a change of one Service does not require new decisions about all Services.
+// decisions keeps this node's BGP verdicts about all Services, and the routes to advertise. It
+// stores the results separately for each Service, so that a change of one Service does not require
+// new decisions about all Services.
 type decisions struct {
 	node    lb.NodeName
 	planner *plan.Planner
@@ -27,7 +28,8 @@ type decisions struct {
 	weights  *plan.Weights
 	// decideLater schedules another decision about a Service after a delay.
 	decideLater func(lb.ServiceKey, time.Duration)
-	// rulesMissing reports whether kube-proxy still lacks the rules for the new endpoint of a Service on this node.
+	// rulesMissing reports whether kube-proxy still lacks the rules for the new endpoint of a
+	// Service on this node.
 	rulesMissing func(lb.ServiceKey) bool
 }
 
@@ -105,8 +107,8 @@ func (d *decisions) verdictAbout(svc *plan.ServiceEndpoints, before lb.BGPVerdic
 	return d.planner.GradedBGP(s, before, d.history.sharingWith(key)...)
 }
 
-// forwarded returns the endpoints of a Service. If another node has a serving endpoint, the result leaves out the ready endpoints on this node
-// until kube-proxy forwards to them.
+// forwarded returns the endpoints of a Service. If another node has a serving endpoint, the result
+// leaves out the ready endpoints on this node until kube-proxy forwards to them.
 func (d *decisions) forwarded(svc *plan.ServiceEndpoints) []lb.Endpoint {
 	others := slices.ContainsFunc(svc.Endpoints, func(e lb.Endpoint) bool { return e.Serving && e.Node != d.node })
 	if !others || !d.rulesMissing(svc.Service.Key) {

@@ -12,10 +12,12 @@ import (
 	"github.com/herald-lb/herald/internal/speaker/servicestore"
 )
 
-// firstResultsTime is how long after its first routes a speaker may still learn that its node was broken from the start.
+// firstResultsTime is how long after its first routes a speaker may still learn that its node was
+// broken from the start.
 const firstResultsTime = 15 * time.Second
 
-// history holds what the grades depend on, besides the signs of the nodes: when each Service has changed. BGP and layer 2 both go by it.
+// history holds what the grades depend on, besides the signs of the nodes: when each Service has
+// changed. BGP and layer 2 both go by it.
 type history struct {
 	// services holds the Services as they were last seen. It is nil before the first round.
 	services servicestore.Services
@@ -26,7 +28,8 @@ type history struct {
 	began, now fitness.Time
 }
 
-// record notes the Services of a round, and adds those that share an address with them. The Services of the first round have not changed.
+// record notes the Services of a round, and adds those that share an address with them. The
+// Services of the first round have not changed.
 func (h *history) record(services servicestore.Services, now fitness.Time) {
 	first := h.services == nil
 	if first {
@@ -91,13 +94,15 @@ func (h *history) sharingWith(key lb.ServiceKey) (out []plan.ServiceEndpoints) {
 	return out
 }
 
-// keepsRoutes reports whether a doubtful node leaves its routes as they are. It does not if it has advertised them before its checks had a result.
+// keepsRoutes reports whether a doubtful node leaves its routes as they are. It does not if it has
+// advertised them before its checks had a result.
 func (h *history) keepsRoutes(own fitness.Signs) bool {
 	brokenFromTheStart := own.Proxy.IsBad() || own.PodNetwork.IPv4.IsBad() || own.PodNetwork.IPv6.IsBad()
 	return !brokenFromTheStart || h.now >= h.began+firstResultsTime
 }
 
-// withGrades returns a view with what layer 2 knows about the nodes. The conditions of the Nodes in the view may be newer.
+// withGrades returns a view with what layer 2 knows about the nodes. The conditions of the Nodes in
+// the view may be newer.
 func withGrades(v plan.View, g ownership.Grades) plan.View {
 	v.Advice = g.Advice
 	v.Fitness = fitness.Nodes{}
@@ -119,8 +124,9 @@ func withGrades(v plan.View, g ownership.Grades) plan.View {
 	return v
 }
 
-// assumedElsewhere returns the signs of the other nodes while gossip is off. What has worked here and has failed probably still works there. If it
-// does not, all nodes mark their routes, and routers go on using them.
+// assumedElsewhere returns the signs of the other nodes while gossip is off. What has worked here
+// and has failed probably still works there. If it does not, all nodes mark their routes, and
+// routers go on using them.
 func assumedElsewhere(own fitness.Signs) (others fitness.Signs) {
 	if own.Proxy == fitness.Failed {
 		others.Proxy = fitness.Works

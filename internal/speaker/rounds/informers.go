@@ -16,8 +16,8 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 )
 
-// Watch registers handlers for the Nodes and the configuration. If the CRD of a kind is not installed yet,
-// awaitCRDs registers the handler later.
+// Watch registers handlers for the Nodes and the configuration. If the CRD of a kind is not
+// installed yet, awaitCRDs registers the handler later.
 func (in *Inputs) Watch(ctx context.Context, c cache.Cache) error {
 	for kind, changed := range map[client.Object]func(before, after client.Object){
 		&corev1.Node{}:              in.nodeChanged,

@@ -20,15 +20,18 @@ import (
 type Settings struct {
 	Namespace string
 	Node      lb.NodeName
-	// IgnoreExcludeLabel lets the node announce even if it has the label exclude-from-external-load-balancers.
+	// IgnoreExcludeLabel lets the node announce even if it has the label
+	// exclude-from-external-load-balancers.
 	IgnoreExcludeLabel bool
-	// Layer2DrainTime is the time for which the previous owner of an address still serves the existing clients.
+	// Layer2DrainTime is the time for which the previous owner of an address still serves the
+	// existing clients.
 	Layer2DrainTime time.Duration
 	// BGPDrainTime is the time for which an excluded node still advertises its BGP routes.
 	BGPDrainTime time.Duration
 }
 
-// Inputs reads all inputs of decisions except the Services: the configuration, Nodes and links. All inputs are in memory, so reading never blocks.
+// Inputs reads all inputs of decisions except the Services: the configuration, Nodes and links. All
+// inputs are in memory, so reading never blocks.
 type Inputs struct {
 	logger   log.Logger
 	settings Settings
@@ -38,16 +41,19 @@ type Inputs struct {
 	// linksRead is closed when the links are known.
 	linksRead chan struct{}
 	changes   *Changes
-	// undefined has a function for each kind that had no CRD when the speaker started. The function starts the watch of that kind.
+	// undefined has a function for each kind that had no CRD when the speaker started. The function
+	// starts the watch of that kind.
 	undefined []func(context.Context) error
 
 	keeper config.Keeper
 	drain  drain
-	// configuration is the configuration in use. It is nil until the first configuration and its Secrets have been read.
+	// configuration is the configuration in use. It is nil until the first configuration and its
+	// Secrets have been read.
 	configuration *configuration
 }
 
-// NewInputs returns Inputs that record their changes in c. The caller starts the Secrets and the watcher of the links.
+// NewInputs returns Inputs that record their changes in c. The caller starts the Secrets and the
+// watcher of the links.
 func NewInputs(l log.Logger, s Settings, cache client.Reader, secrets *passwords.Secrets, links *link.Watcher, c *Changes) *Inputs {
 	return &Inputs{
 		logger: l, settings: s, cache: cache, secrets: secrets, links: links, linksRead: make(chan struct{}), changes: c,
@@ -55,15 +61,16 @@ func NewInputs(l log.Logger, s Settings, cache client.Reader, secrets *passwords
 	}
 }
 
-// configuration holds the valid part of the objects that users created, and the problems that concern this node.
+// configuration holds the valid part of the objects that users created, and the problems that
+// concern this node.
 type configuration struct {
 	lb.Config
 	objects  config.Objects
 	problems []lb.Problem
 }
 
-// read returns everything that decisions depend on besides the Services. The result is empty while there is no configuration. recordedPools
-// are the pool names in the annotations of the Services.
+// read returns everything that decisions depend on besides the Services. The result is empty while
+// there is no configuration. recordedPools are the pool names in the annotations of the Services.
 func (in *Inputs) read(ctx context.Context, recordedPools []string) (plan.View, error) {
 	nodes, err := in.readConfiguration(ctx, recordedPools)
 	if err != nil || in.configuration == nil {
@@ -78,7 +85,8 @@ func (in *Inputs) read(ctx context.Context, recordedPools []string) (plan.View, 
 	return view, nil
 }
 
-// parseAgain parses the configuration again, and reports whether the result differs. It also returns true if it cannot tell.
+// parseAgain parses the configuration again, and reports whether the result differs. It also
+// returns true if it cannot tell.
 func (in *Inputs) parseAgain(ctx context.Context, recordedPools []string) (changed bool) {
 	before := in.configuration
 	if before == nil {
@@ -90,8 +98,8 @@ func (in *Inputs) parseAgain(ctx context.Context, recordedPools []string) (chang
 	return !before.Equal(in.configuration.Config) || !slices.Equal(before.problems, in.configuration.problems)
 }
 
-// readConfiguration replaces the configuration, and returns the current nodes. The previous configuration stays in use until all Secrets of the new
-// configuration have been read.
+// readConfiguration replaces the configuration, and returns the current nodes. The previous
+// configuration stays in use until all Secrets of the new configuration have been read.
 func (in *Inputs) readConfiguration(ctx context.Context, recordedPools []string) ([]lb.Node, error) {
 	objects, err := kube.Configuration(ctx, in.cache, in.settings.Namespace, in.settings.Node)
 	if err != nil {

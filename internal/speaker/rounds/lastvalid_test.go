@@ -11,8 +11,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// After every edit, the controller also writes status.lastValid. This write must not make the speaker decide about thousands of Services again, because
-// the speaker would then react late to the next change.
+// After every edit, the controller also writes status.lastValid. This write must not make the
+// speaker decide about thousands of Services again, because the speaker would then react late to
+// the next change.
 func TestAStoredVersionCausesDecisionsOnlyIfItChangesTheConfiguration(t *testing.T) {
 	for name, tc := range map[string]struct {
 		addresses    string

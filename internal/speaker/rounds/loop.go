@@ -22,8 +22,9 @@ import (
 	"github.com/herald-lb/herald/internal/speaker/sessions"
 )
 
-// Loop reads what has changed in Kubernetes, and decides about BGP. In each round, [Inputs] and [services] read, [decisions] decides, and
-// the reporter reports in the background. Layer 2 gets the same changes, and decides in its own goroutine: see [ownership.Machine]. The goroutine of
+// Loop reads what has changed in Kubernetes, and decides about BGP. In each round, [Inputs] and
+// [services] read, [decisions] decides, and the reporter reports in the background. Layer 2 gets
+// the same changes, and decides in its own goroutine: see [ownership.Machine]. The goroutine of
 // Start never waits for the API server, the network or the kernel.
 type Loop struct {
 	logger    log.Logger
@@ -38,11 +39,13 @@ type Loop struct {
 	reporter  *reporter.Reporter
 	host      *nodecheck.HostReport
 	started   time.Time
-	// opening is the time when the speaker became able to open its BGP sessions. For that, it needs a plan and permission to read the passwords.
+	// opening is the time when the speaker became able to open its BGP sessions. For that, it needs
+	// a plan and permission to read the passwords.
 	opening atomic.Pointer[time.Time]
 }
 
-// Dependencies are the parts of the speaker that a round reads from, or passes its results to. The caller starts them.
+// Dependencies are the parts of the speaker that a round reads from, or passes its results to. The
+// caller starts them.
 type Dependencies struct {
 	Services  *servicestore.Store
 	Rules     *nodecheck.ProxyRules
@@ -110,8 +113,9 @@ func (l *Loop) Start(ctx context.Context) error {
 	}
 }
 
-// A round copies the lists of all routes and addresses. While changes keep coming, rounds therefore get rarer with the number of Services, and
-// each handles more changes. The first roundBurst rounds do not wait.
+// A round copies the lists of all routes and addresses. While changes keep coming, rounds therefore
+// get rarer with the number of Services, and each handles more changes. The first roundBurst rounds
+// do not wait.
 const (
 	roundBurst        = 5
 	pausePerService   = 50 * time.Microsecond

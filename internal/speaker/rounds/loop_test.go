@@ -88,7 +88,8 @@ type testSpeaker struct {
 	registry *prometheus.Registry
 }
 
-// mustRound marks the given Services as changed and runs a round. If no Service is given, it marks everything as changed.
+// mustRound marks the given Services as changed and runs a round. If no Service is given, it marks
+// everything as changed.
 func (s *testSpeaker) mustRound(t *testing.T, services ...string) {
 	t.Helper()
 	if err := s.services.store.ReadOnce(t.Context()); err != nil {
@@ -179,7 +180,8 @@ func TestARoundDecidesAboutTheChangedServices(t *testing.T) {
 	want("of all Services, after a second Service was deleted", map[string]lb.Reason{"web": lb.AnnounceFailed})
 }
 
-// Only the first round lists all Services. Later rounds for all Services use the stored list, so that list must include every reported change.
+// Only the first round lists all Services. Later rounds for all Services use the stored list, so
+// that list must include every reported change.
 func TestAFullRoundIncludesEarlierServiceChanges(t *testing.T) {
 	s := newTestSpeaker(t, interceptor.Funcs{}, ordinary()...)
 	s.mustRound(t)
@@ -232,7 +234,8 @@ func TestTheExcludeLabelCanBeIgnored(t *testing.T) {
 	}
 }
 
-// If several speakers see a problem, only one speaker records an event. It records the event once, on the object that has the problem.
+// If several speakers see a problem, only one speaker records an event. It records the event once,
+// on the object that has the problem.
 func TestConfigurationProblemsAreRecordedOnTheirObjects(t *testing.T) {
 	in := func(name string) metav1.ObjectMeta {
 		return metav1.ObjectMeta{Namespace: "metallb-system", Name: name}
@@ -292,7 +295,8 @@ func TestASpeakerIsReadyOnceItsFirstPlanIsInPlace(t *testing.T) {
 	}
 }
 
-// If a speaker were ready before it has tried to open its sessions, a rolling update could take down the sessions of several nodes at the same time.
+// If a speaker were ready before it has tried to open its sessions, a rolling update could take
+// down the sessions of several nodes at the same time.
 func TestASpeakerIsReadyAfterTheFirstAttemptToOpenItsSessions(t *testing.T) {
 	s := newTestSpeaker(t, interceptor.Funcs{}, ordinary()...)
 	s.mustRound(t)
@@ -321,8 +325,9 @@ func TestASpeakerIsReadyAfterTheFirstAttemptToOpenItsSessions(t *testing.T) {
 	}
 }
 
-// During an upgrade, the speakers cannot read the BGP passwords until the new controller grants permission. If that controller starts late, the
-// rolling update has to wait. Otherwise, all nodes lose their sessions.
+// During an upgrade, the speakers cannot read the BGP passwords until the new controller grants
+// permission. If that controller starts late, the rolling update has to wait. Otherwise, all nodes
+// lose their sessions.
 func TestASpeakerIsNotReadyUntilItMayReadItsPasswords(t *testing.T) {
 	for name, tc := range map[string]struct{ permitted, ready time.Duration }{
 		"a controller that starts late": {3 * time.Minute, 3*time.Minute + 20*time.Second},

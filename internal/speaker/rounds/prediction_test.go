@@ -23,7 +23,8 @@ import (
 	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
 
-// "kubectl herald plan" predicts which nodes own the addresses after a change, and which routes this node advertises.
+// "kubectl herald plan" predicts which nodes own the addresses after a change, and which routes
+// this node advertises.
 func TestKubectlPlanPredictsOwnersAndRoutes(t *testing.T) {
 	const worlds, changes = 40, 5
 	for seed := range uint64(worlds) {
@@ -61,7 +62,8 @@ func TestKubectlPlanPredictsOwnersAndRoutes(t *testing.T) {
 	}
 }
 
-// randomNetwork is the speaker of node-a in a cluster of four nodes. A random generator changes nodes, advertisements and Services.
+// randomNetwork is the speaker of node-a in a cluster of four nodes. A random generator changes
+// nodes, advertisements and Services.
 type randomNetwork struct {
 	*testSpeaker
 	*rand.Rand
@@ -110,7 +112,8 @@ func (w *randomNetwork) rack() []v1beta1.LabelSelector {
 	return []v1beta1.LabelSelector{{MatchLabels: map[string]string{"rack": fmt.Sprint(w.IntN(2))}}}
 }
 
-// layer2 returns an L2Advertisement that always selects node-a, because a speaker knows the owners only if its node is selected.
+// layer2 returns an L2Advertisement that always selects node-a, because a speaker knows the owners
+// only if its node is selected.
 func (w *randomNetwork) layer2() *v1beta1.L2Advertisement {
 	ad := &v1beta1.L2Advertisement{ObjectMeta: ours("lan")}
 	if w.IntN(2) == 0 {
@@ -175,7 +178,8 @@ func (w *randomNetwork) change() string {
 	return fmt.Sprintf("%T %+v", next, next)
 }
 
-// read returns the cluster as the kubectl plugin sees it. Pods are marked as unreadable, so that the plugin assumes a speaker on each node.
+// read returns the cluster as the kubectl plugin sees it. Pods are marked as unreadable, so that
+// the plugin assumes a speaker on each node.
 func (w *randomNetwork) read() diagnosis.Cluster {
 	w.t.Helper()
 	objects, err := kube.Configuration(w.t.Context(), w.api, "metallb-system", "")

@@ -16,7 +16,8 @@ type services struct {
 	known servicestore.Services
 }
 
-// read returns the Services of a batch: the changed Services, or all Services if b.all is set. "first" means that all of them are new.
+// read returns the Services of a batch: the changed Services, or all Services if b.all is set.
+// "first" means that all of them are new.
 func (s *services) read(b batch) (out servicestore.Services, first bool) {
 	first = s.known == nil
 	if first {
@@ -44,7 +45,8 @@ func (s *services) read(b batch) (out servicestore.Services, first bool) {
 	return out, first
 }
 
-// pools returns the pool names that the Services record, without duplicates. The pools may no longer exist.
+// pools returns the pool names that the Services record, without duplicates. The pools may no
+// longer exist.
 func (s *services) pools() []string {
 	pools := map[string]bool{}
 	for _, svc := range s.known {

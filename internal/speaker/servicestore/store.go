@@ -1,8 +1,9 @@
 // Package servicestore knows the Services that Herald handles, each with its endpoints.
 //
-// A speaker has no informer cache of Services and EndpointSlices: that would hold every Service of the cluster in full, on every node.
-// [kube.Mirror] passes the objects to the [Store], which keeps only what decisions need, and tells which Service has changed.
-// Reading the store never waits for the API server.
+// A speaker has no informer cache of Services and EndpointSlices: that would hold every Service of
+// the cluster in full, on every node. [kube.Mirror] passes the objects to the [Store], which keeps
+// only what decisions need, and tells which Service has changed. Reading the store never waits for
+// the API server.
 package servicestore
 
 import (
@@ -23,7 +24,8 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// Services holds Services with their endpoints. A value is nil if the Service was deleted or Herald does not handle it. The values are immutable.
+// Services holds Services with their endpoints. A value is nil if the Service was deleted or Herald
+// does not handle it. The values are immutable.
 type Services map[lb.ServiceKey]*plan.ServiceEndpoints
 
 // Store watches Services and EndpointSlices, and keeps only what decisions need.
@@ -32,7 +34,8 @@ type Store struct {
 	class string
 	// added is called for a Service that the store sees for the first time. It must not block.
 	added func(*corev1.Service)
-	// changed is called for a Service that Herald handles or has handled, if anything has changed that the store keeps. It must not block.
+	// changed is called for a Service that Herald handles or has handled, if anything has changed
+	// that the store keeps. It must not block.
 	changed func(lb.ServiceKey)
 	// servicesRead is closed when all Services are known.
 	servicesRead chan struct{}
@@ -44,8 +47,9 @@ type Store struct {
 	optedOut map[lb.ServiceKey]bool
 }
 
-// New returns an empty Store for the Services of a load balancer class. It calls "added" for a Service that it sees for the first time, and
-// "changed" for each change that it keeps. Neither may block.
+// New returns an empty Store for the Services of a load balancer class. It calls "added" for a
+// Service that it sees for the first time, and "changed" for each change that it keeps. Neither may
+// block.
 func New(api client.WithWatch, class string, added func(*corev1.Service), changed func(lb.ServiceKey)) *Store {
 	s := &Store{api: api, class: class, added: added, changed: changed, servicesRead: make(chan struct{}), handled: Services{}}
 	s.optedOut = map[lb.ServiceKey]bool{}
@@ -81,7 +85,8 @@ func (s *Store) AwaitLists(ctx context.Context) {
 	}
 }
 
-// ReadOnce brings the store up to date without watches. Tests that run the speaker step by step call it instead of Start.
+// ReadOnce brings the store up to date without watches. Tests that run the speaker step by step
+// call it instead of Start.
 func (s *Store) ReadOnce(ctx context.Context) error {
 	var services corev1.ServiceList
 	var endpoints discoveryv1.EndpointSliceList
@@ -158,7 +163,8 @@ func (s *Store) setService(svc *corev1.Service) {
 		s.update(now)
 		return
 	}
-	// Another program may have replaced the whole status. The controller restores it, but backs off while that program goes on.
+	// Another program may have replaced the whole status. The controller restores it, but backs off
+	// while that program goes on.
 	if before := known.Service; now.StatusReplaced && len(before.Addresses) > 0 && !before.Foreign {
 		now.Addresses = before.Addresses
 		now.Pool, now.OtherPools = before.Pool, before.OtherPools

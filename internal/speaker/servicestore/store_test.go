@@ -18,7 +18,8 @@ import (
 	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
 
-// A program that replaces the whole status also removes the condition that records the addresses. The controller may need 30 seconds to restore the status.
+// A program that replaces the whole status also removes the condition that records the addresses.
+// The controller may need 30 seconds to restore the status.
 func TestAddressesStayWhileAnotherProgramReplacesTheWholeStatus(t *testing.T) {
 	scheme := kube.Scheme()
 	theirs := func(svc *corev1.Service) {
@@ -136,7 +137,8 @@ func TestTheStoreFollowsServicesAndTheirEndpoints(t *testing.T) {
 	})
 }
 
-// withoutWatchList makes a reflector list first, because the watches of a fake client do not begin with the existing objects.
+// withoutWatchList makes a reflector list first, because the watches of a fake client do not begin
+// with the existing objects.
 type withoutWatchList struct{ client.WithWatch }
 
 func (withoutWatchList) IsWatchListSemanticsUnSupported() bool { return true }

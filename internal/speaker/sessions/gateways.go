@@ -18,8 +18,9 @@ import (
 // watchRetry is the pause after the routes could not be read.
 const watchRetry = time.Second
 
-// knownGateways remembers the default gateways of this node, including those that have lost their routes but still have a session.
-// A default route goes when the network service restarts, or when a router withdraws it. The session itself notices if the router is gone.
+// knownGateways remembers the default gateways of this node, including those that have lost their
+// routes but still have a session. A default route goes when the network service restarts, or when
+// a router withdraws it. The session itself notices if the router is gone.
 type knownGateways struct {
 	byRouter map[routerKey]knownGateway
 	// added counts the gateways that have appeared.
@@ -47,7 +48,8 @@ type uplink struct {
 
 func uplinkOf(g lb.Gateway) uplink { return uplink{g.Link, g.Address.Is4()} }
 
-// set records the gateways that have a route now. A new gateway replaces those of its link and IP family that have none.
+// set records the gateways that have a route now. A new gateway replaces those of its link and IP
+// family that have none.
 func (k *knownGateways) set(found []lb.Gateway) {
 	next := map[routerKey]knownGateway{}
 	replaced := map[uplink]bool{}
@@ -75,7 +77,8 @@ func (k *knownGateways) set(found []lb.Gateway) {
 	k.byRouter = next
 }
 
-// forgetUnused forgets the gateways that have neither a route nor an established session. It reports whether there was one.
+// forgetUnused forgets the gateways that have neither a route nor an established session. It
+// reports whether there was one.
 func (k *knownGateways) forgetUnused(states []lb.SessionState) bool {
 	before := len(k.byRouter)
 	maps.DeleteFunc(k.byRouter, func(key routerKey, g knownGateway) bool {
@@ -85,7 +88,8 @@ func (k *knownGateways) forgetUnused(states []lb.SessionState) bool {
 	return len(k.byRouter) < before
 }
 
-// list returns the gateways in the order of their appearance, so that a flood of new ones ends no session.
+// list returns the gateways in the order of their appearance, so that a flood of new ones ends no
+// session.
 func (k *knownGateways) list() []lb.Gateway {
 	var out []lb.Gateway
 	for _, g := range slices.SortedFunc(maps.Values(k.byRouter), func(a, b knownGateway) int { return cmp.Compare(a.rank, b.rank) }) {
@@ -154,7 +158,8 @@ func (s *Sessions) forgetUnusedGateways() {
 	}
 }
 
-// readGateways sends the gateways after each change, until ctx ends. While the routes cannot be read, the sessions stay as they are.
+// readGateways sends the gateways after each change, until ctx ends. While the routes cannot be
+// read, the sessions stay as they are.
 func (s *Sessions) readGateways(ctx context.Context, found chan<- []lb.Gateway) {
 	send := func(gateways []lb.Gateway) {
 		select {

@@ -11,7 +11,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// SetProblems records which BGPPeers have a problem or a notice. The sessionReporter reports these peers together with the sessions.
+// SetProblems records which BGPPeers have a problem or a notice. The sessionReporter reports these
+// peers together with the sessions.
 func (s *Sessions) SetProblems(o config.Objects, problems []lb.Problem) {
 	notices := config.Notices(o)
 	var found []lb.SessionState
@@ -29,7 +30,8 @@ func (s *Sessions) SetProblems(o config.Objects, problems []lb.Problem) {
 	s.changed.Notify()
 }
 
-// describeProblems adds the field and the name of a Secret. The message of the problem lacks both, and users' tests depend on its exact text.
+// describeProblems adds the field and the name of a Secret. The message of the problem lacks both,
+// and users' tests depend on its exact text.
 func describeProblems(peer *v1beta2.BGPPeer, ref lb.ObjectRef, problems []lb.Problem) string {
 	var details []string
 	for _, p := range problems {
@@ -53,8 +55,8 @@ func unopened(peer *v1beta2.BGPPeer, problem string) lb.SessionState {
 	}
 }
 
-// withProblems adds the invalid peers to the session states. If a valid version of a peer is in use, the peer already has session states, and only the
-// problem or the notice is added.
+// withProblems adds the invalid peers to the session states. If a valid version of a peer is in
+// use, the peer already has session states, and only the problem or the notice is added.
 func withProblems(states, problems []lb.SessionState) []lb.SessionState {
 	out := slices.Clone(states)
 	for _, peer := range problems {

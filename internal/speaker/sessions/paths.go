@@ -9,22 +9,24 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// PathListener is the part of the BGP speaker that BFD controls. Neither function blocks, and both may be called from any
-// goroutine.
+// PathListener is the part of the BGP speaker that BFD controls. Neither function blocks, and both
+// may be called from any goroutine.
 type PathListener interface {
 	PathDown(peer lb.SessionName, why string)
 	PathUp(peer lb.SessionName)
 }
 
-// Paths connects BFD with BGP. When BFD detects that the path to a router is broken, the BGP sessions over
-// this path are closed immediately. The sessions may connect again when the path works (RFC 5882, section 4.3).
+// Paths connects BFD with BGP. When BFD detects that the path to a router is broken, the BGP
+// sessions over this path are closed immediately. The sessions may connect again when the path
+// works (RFC 5882, section 4.3).
 type Paths struct {
 	bgp PathListener
 
 	mu sync.Mutex
 	// peers lists the BGP peers that depend on each BFD session.
 	peers map[lb.BFDKey][]lb.SessionName
-	// down holds the peers that wait for a BFD session, either because that session has failed or because the peer has bfdStrict.
+	// down holds the peers that wait for a BFD session, either because that session has failed or
+	// because the peer has bfdStrict.
 	down map[lb.SessionName]lb.BFDKey
 }
 
@@ -33,8 +35,8 @@ func NewPaths(bgp PathListener) *Paths {
 	return &Paths{bgp: bgp, peers: map[lb.BFDKey][]lb.SessionName{}, down: map[lb.SessionName]lb.BFDKey{}}
 }
 
-// Changed is called by BFD when a path breaks or works again. If the router has disabled its end of the session
-// (AdminDown), the path does not count as broken (RFC 5882, section 3.2).
+// Changed is called by BFD when a path breaks or works again. If the router has disabled its end of
+// the session (AdminDown), the path does not count as broken (RFC 5882, section 3.2).
 func (p *Paths) Changed(key lb.BFDKey, state lb.BFDState) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -50,7 +52,8 @@ func (p *Paths) Changed(key lb.BFDKey, state lb.BFDState) {
 	}
 }
 
-// release lets the BGP session with a peer connect, if that session is waiting for BFD. Call release with the lock held.
+// release lets the BGP session with a peer connect, if that session is waiting for BFD. Call
+// release with the lock held.
 func (p *Paths) release(peer lb.SessionName) {
 	if _, ok := p.down[peer]; ok {
 		delete(p.down, peer)
@@ -58,7 +61,8 @@ func (p *Paths) release(peer lb.SessionName) {
 	}
 }
 
-// set returns the BFD sessions that the BGP sessions need. A peer stops waiting for its old BFD session if it now uses a different BFD session, or none.
+// set returns the BFD sessions that the BGP sessions need. A peer stops waiting for its old BFD
+// session if it now uses a different BFD session, or none.
 func (p *Paths) set(sessions []lb.Session, states []lb.SessionState, links []lb.Link) []lb.BFDSession {
 	var wanted []lb.BFDSession
 	peers := map[lb.BFDKey][]lb.SessionName{}
@@ -88,8 +92,8 @@ func (p *Paths) set(sessions []lb.Session, states []lb.SessionState, links []lb.
 	return wanted
 }
 
-// addBFD adds the states of the BFD sessions to the states of the BGP sessions. It reads the BFD states with the lock held, so that they are at
-// least as new as the state that Changed last received.
+// addBFD adds the states of the BFD sessions to the states of the BGP sessions. It reads the BFD
+// states with the lock held, so that they are at least as new as the state that Changed last received.
 func (p *Paths) addBFD(sessions []lb.SessionState, read func() map[lb.BFDKey]lb.BFDState) []lb.SessionState {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -109,7 +113,8 @@ func (p *Paths) addBFD(sessions []lb.SessionState, read func() map[lb.BFDKey]lb.
 			}
 		}
 		for _, peer := range peers {
-			// The router reported AdminDown after the path had gone down, or BFD was up before the BGP session was configured.
+			// The router reported AdminDown after the path had gone down, or BFD was up before the
+			// BGP session was configured.
 			if state.RemoteStatus == lb.BFDAdminDown || state.Status == lb.BFDUp {
 				p.release(peer)
 			}
@@ -118,7 +123,8 @@ func (p *Paths) addBFD(sessions []lb.SessionState, read func() map[lb.BFDKey]lb.
 	return out
 }
 
-// pathTo returns the BFD session to a peer, if the peer has a BFD profile and a known address, and its session is not withheld.
+// pathTo returns the BFD session to a peer, if the peer has a BFD profile and a known address, and
+// its session is not withheld.
 func pathTo(peer lb.Peer, states []lb.SessionState, links []lb.Link) (lb.BFDSession, bool) {
 	isWithheld := func(s lb.SessionState) bool { return s.SessionName() == peer.SessionName() && s.Withheld }
 	if peer.BFD == nil || slices.ContainsFunc(states, isWithheld) {
@@ -140,8 +146,9 @@ func pathTo(peer lb.Peer, states []lb.SessionState, links []lb.Link) (lb.BFDSess
 	return path, path.Peer.IsValid()
 }
 
-// multiHop reports whether routers may be on the path to the peer. For an external peer, ebgpMultiHop decides. For a peer that does not need that field,
-// the result is true if the peer is in no network of its VRF. Most routers use the same rule. For the others, there is bfdMultiHop:
+// multiHop reports whether routers may be on the path to the peer. For an external peer,
+// ebgpMultiHop decides. For a peer that does not need that field, the result is true if the peer is
+// in no network of its VRF. Most routers use the same rule. For the others, there is bfdMultiHop:
 // both ends of a BFD session must agree on single-hop or multihop.
 func multiHop(peer lb.Peer, links []lb.Link) bool {
 	if peer.BFDMultiHop != nil {

@@ -15,12 +15,14 @@ import (
 type resolved struct {
 	sessions []lb.Session
 	unopened []lb.SessionState
-	// asns holds the AS number that the node uses with each peer. nodeASNs has only those of peers with myASNFrom.
+	// asns holds the AS number that the node uses with each peer. nodeASNs has only those of peers
+	// with myASNFrom.
 	asns, nodeASNs map[lb.PeerName]uint32
 	notices        map[lb.PeerName]string
 }
 
-// resolve returns the sessions to open. If the Node has no valid AS number for a peer, the number from "before" stays in use.
+// resolve returns the sessions to open. If the Node has no valid AS number for a peer, the number
+// from "before" stays in use.
 func resolve(configured []lb.Session, node lb.Node, gateways gatewayView, before resolved) resolved {
 	var peers []lb.Peer
 	routes := map[lb.PeerName][]lb.Route{}
@@ -83,7 +85,8 @@ func (r *resolved) chooseASN(p lb.Peer, node lb.Node, last uint32) error {
 // lines joins two texts, of which each may be empty.
 func lines(a, b string) string { return strings.Trim(a+"\n"+b, "\n") }
 
-// gatewayFamily returns "IPv4" or "IPv6" if the router is a gateway whose session carries only that family, and otherwise "".
+// gatewayFamily returns "IPv4" or "IPv6" if the router is a gateway whose session carries only that
+// family, and otherwise "".
 func gatewayFamily(p lb.Peer) string {
 	both := p.CarriesFamily(netip.IPv4Unspecified()) && p.CarriesFamily(netip.IPv6Unspecified())
 	if !p.IsGateway || both {
@@ -92,7 +95,8 @@ func gatewayFamily(p lb.Peer) string {
 	return lb.FamilyOf(p.Address)
 }
 
-// carried returns the routes that a session can carry. A peer may have gateways of both IP families. In sorted routes, IPv4 comes first.
+// carried returns the routes that a session can carry. A peer may have gateways of both IP
+// families. In sorted routes, IPv4 comes first.
 func carried(p lb.Peer, routes []lb.Route) []lb.Route {
 	if gatewayFamily(p) == "" {
 		return routes

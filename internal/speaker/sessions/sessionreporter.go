@@ -34,7 +34,8 @@ type sessionReporter struct {
 	reported map[lb.SessionName]*reportedSession
 }
 
-// report reports the changes of the sessions. The argument "problems" lists the BGPPeers that have a problem or a notice.
+// report reports the changes of the sessions. The argument "problems" lists the BGPPeers that have
+// a problem or a notice.
 func (r *sessionReporter) report(ctx context.Context, states, problems []lb.SessionState) {
 	for i, state := range states {
 		if r.reported[state.SessionName()] == nil {
@@ -91,7 +92,8 @@ func (r *sessionReporter) recordEvents(ctx context.Context, state lb.SessionStat
 	}
 }
 
-// reportRestart records that the node has ended a session after an edit. The states do not show it: the new session may be up within a millisecond.
+// reportRestart records that the node has ended a session after an edit. The states do not show it:
+// the new session may be up within a millisecond.
 func (r *sessionReporter) reportRestart(ctx context.Context, ended restart) {
 	r.reported[ended.session] = &reportedSession{lost: ended.at, failures: []failure{{reason: lb.PeerChanged}}}
 	fields := lb.JoinAll(ended.fields)
@@ -114,8 +116,8 @@ func (r *sessionReporter) readPeer(ctx context.Context, name lb.PeerName) *v1bet
 	return &peer
 }
 
-// routerOf names the router of a session: by its address or, while the address is unknown, by the interface that leads to the router.
-// The result is empty if the node has found no gateway.
+// routerOf names the router of a session: by its address or, while the address is unknown, by the
+// interface that leads to the router. The result is empty if the node has found no gateway.
 func routerOf(state lb.SessionState) string {
 	if !state.Address.IsValid() {
 		return state.Interface
@@ -127,7 +129,8 @@ func routerOf(state lb.SessionState) string {
 type reportedSession struct {
 	state       lb.SessionState
 	established bool
-	// lost is the time when the session went down. outage and outageReason describe the last outage, if outageReason is set.
+	// lost is the time when the session went down. outage and outageReason describe the last
+	// outage, if outageReason is set.
 	lost         time.Time
 	outage       time.Duration
 	outageReason lb.Reason
@@ -141,11 +144,12 @@ type failure struct {
 	text   string
 }
 
-// maxFailures limits the events about a session that does not come up: some routers give a different reason each time.
+// maxFailures limits the events about a session that does not come up: some routers give a
+// different reason each time.
 const maxFailures = 8
 
-// advance remembers and returns the state to report. The result stays the same while connection attempts fail in the same way, so that these attempts
-// cause no writes to Kubernetes.
+// advance remembers and returns the state to report. The result stays the same while connection
+// attempts fail in the same way, so that these attempts cause no writes to Kubernetes.
 func (r *reportedSession) advance(now lb.SessionState) lb.SessionState {
 	hasSameCause := now.DownReason == r.state.DownReason && now.LastError == r.state.LastError
 	if failed(now) && failed(r.state) && hasSameCause {

@@ -21,7 +21,8 @@ import (
 
 // BGP maintains BGP sessions.
 type BGP interface {
-	// Set replaces all sessions. It does not block. It retains the slice, so the caller must not change the slice.
+	// Set replaces all sessions. It does not block. It retains the slice, so the caller must not
+	// change the slice.
 	Set([]lb.Session)
 	// States returns the states of the sessions from the last call of Set.
 	States() []lb.SessionState
@@ -39,7 +40,8 @@ type BFD interface {
 	Changed() <-chan struct{}
 }
 
-// Sessions maintains the BGP sessions of this node, and the BFD sessions that monitor the paths to their routers.
+// Sessions maintains the BGP sessions of this node, and the BFD sessions that monitor the paths to
+// their routers.
 type Sessions struct {
 	bgp      BGP
 	bfd      BFD
@@ -62,7 +64,8 @@ type Sessions struct {
 	turns      turns
 	// restarts have not been reported yet.
 	restarts []restart
-	// problems describes the BGPPeers with a problem or a notice. Each such peer is represented by the state of an unopened session.
+	// problems describes the BGPPeers with a problem or a notice. Each such peer is represented by
+	// the state of an unopened session.
 	problems []lb.SessionState
 }
 
@@ -81,7 +84,8 @@ type Dependencies struct {
 	Cache  client.Reader
 	Events kube.Recorder
 	States *reporting.BGPSessionStates
-	// WatchGateways reports the default gateways of the node until its context ends. It runs only while a peer needs them.
+	// WatchGateways reports the default gateways of the node until its context ends. It runs only
+	// while a peer needs them.
 	WatchGateways func(ctx context.Context, found func([]lb.Gateway)) error
 }
 
@@ -98,7 +102,8 @@ func New(l log.Logger, s Settings, d Dependencies) *Sessions {
 	}
 }
 
-// SetNodes records the labels and annotations of this node, which may hold its AS number. The next call of Set uses them.
+// SetNodes records the labels and annotations of this node, which may hold its AS number. The next
+// call of Set uses them.
 func (s *Sessions) SetNodes(nodes []lb.Node) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -108,7 +113,8 @@ func (s *Sessions) SetNodes(nodes []lb.Node) {
 	}
 }
 
-// SetTurns records when this node restarts its sessions after an edit of a peer. The next call of Set uses the turns.
+// SetTurns records when this node restarts its sessions after an edit of a peer. The next call of
+// Set uses the turns.
 func (s *Sessions) SetTurns(turns map[lb.PeerName]lb.Turn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -138,7 +144,8 @@ func (s *Sessions) apply() {
 	s.changed.Notify()
 }
 
-// takeTurn restarts the sessions that need not wait any longer. The result fires at the next turn, and is nil if no session waits.
+// takeTurn restarts the sessions that need not wait any longer. The result fires at the next turn,
+// and is nil if no session waits.
 func (s *Sessions) takeTurn() <-chan time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -163,14 +170,16 @@ func (s *Sessions) Opening() bool {
 	})
 }
 
-// reportBurst is the number of changes that are reported immediately. It covers the state changes of a session that goes down and up again. Further
-// changes are reported in batches, one per reportInterval, because thousands of nodes may report a failure of the same router at once.
+// reportBurst is the number of changes that are reported immediately. It covers the state changes
+// of a session that goes down and up again. Further changes are reported in batches, one per
+// reportInterval, because thousands of nodes may report a failure of the same router at once.
 const (
 	reportBurst    = 10
 	reportInterval = 500 * time.Millisecond
 )
 
-// Start updates the BFD sessions and reports the BGP sessions whenever their states change, until ctx ends.
+// Start updates the BFD sessions and reports the BGP sessions whenever their states change, until
+// ctx ends.
 func (s *Sessions) Start(ctx context.Context) error {
 	var follower sync.WaitGroup
 	defer follower.Wait()
@@ -213,7 +222,8 @@ func (s *Sessions) update(ctx context.Context) {
 	s.reporter.report(ctx, wanted.describe(s.paths.addBFD(states, s.bfd.States)), problems)
 }
 
-// expectedStates returns the states of all sessions that should be up. Those that the node cannot open count, so that alerts fire for them.
+// expectedStates returns the states of all sessions that should be up. Those that the node cannot
+// open count, so that alerts fire for them.
 func (s *Sessions) expectedStates() []lb.SessionState {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -7,8 +7,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// turns keeps the old settings of established sessions until it is this node's turn to restart them. All nodes see an edit at about the same
-// time, so they need no messages to take turns.
+// turns keeps the old settings of established sessions until it is this node's turn to restart
+// them. All nodes see an edit at about the same time, so they need no messages to take turns.
 type turns struct {
 	ofPeer   map[lb.PeerName]lb.Turn
 	sessions map[lb.SessionName]*schedule
@@ -18,7 +18,8 @@ type turns struct {
 type schedule struct {
 	// running has the settings that the session uses, and wanted the latest ones.
 	running, wanted lb.Peer
-	// start is the time at which the first turn began. edited is the time of the last edit that needs a restart.
+	// start is the time at which the first turn began. edited is the time of the last edit that
+	// needs a restart.
 	start, edited time.Time
 	due           time.Time
 }
@@ -66,7 +67,8 @@ func (s *schedule) want(p lb.Peer, turn lb.Turn, now time.Time) {
 	if !isEdit {
 		return
 	}
-	// While other nodes may still restart for the last edit, the turns go on. Otherwise, the first node would restart together with one of them.
+	// While other nodes may still restart for the last edit, the turns go on. Otherwise, the first
+	// node would restart together with one of them.
 	round := time.Duration(turn.Count) * lb.TurnTime
 	if round == 0 || now.Sub(s.edited) > round+lb.TurnTime {
 		s.start = now
@@ -105,7 +107,8 @@ func isEstablished(name lb.SessionName, states []lb.SessionState) bool {
 	return slices.ContainsFunc(states, func(s lb.SessionState) bool { return s.SessionName() == name && s.Status == lb.Established })
 }
 
-// isTakenOver reports whether another peer wants the router of a session. A router accepts only one session from a node.
+// isTakenOver reports whether another peer wants the router of a session. A router accepts only one
+// session from a node.
 func isTakenOver(running lb.Peer, wanted []lb.Session) bool {
 	return slices.ContainsFunc(wanted, func(s lb.Session) bool { return s.Peer.Name != running.Name && s.Peer.SameRouter(running) })
 }

@@ -19,7 +19,8 @@ func withPassword(password lb.Secret) []lb.Session {
 	return sessionsWith(peer("tor", func(p *lb.Peer) { p.Password = password }))
 }
 
-// withTurn runs a test with started Sessions. The node has one of three turns, and an established session with the password "old".
+// withTurn runs a test with started Sessions. The node has one of three turns, and an established
+// session with the password "old".
 func withTurn(t *testing.T, index int, test func(*testing.T, *testSessions)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {

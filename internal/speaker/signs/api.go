@@ -16,19 +16,23 @@ import (
 )
 
 const (
-	// apiPatience covers the change to another API server, and the moments at which the nodes notice an outage.
+	// apiPatience covers the change to another API server, and the moments at which the nodes
+	// notice an outage.
 	apiPatience = 6 * time.Second
-	// settleTime is how long a new state has to last. The API server ends each watch after some minutes, and the next one follows at once.
-	// A resumed watch needs a moment to deliver what it has missed, or to say that it cannot.
+	// settleTime is how long a new state has to last. The API server ends each watch after some
+	// minutes, and the next one follows at once. A resumed watch needs a moment to deliver what it
+	// has missed, or to say that it cannot.
 	settleTime = 500 * time.Millisecond
 )
 
-// API is a client that notices whether its watches are up to date. It sends no request of its own: internal/kube/transport ends a connection whose
-// other end has been silent for two seconds at most, and that ends the watches.
+// API is a client that notices whether its watches are up to date. It sends no request of its own:
+// internal/kube/transport ends a connection whose other end has been silent for two seconds at
+// most, and that ends the watches.
 type API struct {
 	client.WithWatch
 	report func(fitness.Evidence)
-	// wanted is the number of watches that the user of the client keeps open, and current the number of those that are up to date.
+	// wanted is the number of watches that the user of the client keeps open, and current the
+	// number of those that are up to date.
 	wanted  int32
 	current atomic.Int32
 	changed wake.Signal
@@ -39,7 +43,8 @@ func NewAPI(c client.WithWatch, watches int32, report func(fitness.Evidence)) *A
 	return &API{WithWatch: c, report: report, wanted: watches, changed: wake.New()}
 }
 
-// Start reports until ctx ends. There is no evidence before the watches are up to date for the first time: the speaker announces nothing until then.
+// Start reports until ctx ends. There is no evidence before the watches are up to date for the
+// first time: the speaker announces nothing until then.
 func (a *API) Start(ctx context.Context) error {
 	for !a.isUpToDate() {
 		if !a.awaitChange(ctx, nil) {
@@ -103,7 +108,8 @@ func (a *API) Watch(ctx context.Context, list client.ObjectList, options ...clie
 	return out, nil
 }
 
-// relay passes on the events of one watch. If the watch lists all objects first, it counts from the end of that list.
+// relay passes on the events of one watch. If the watch lists all objects first, it counts from the
+// end of that list.
 func (a *API) relay(from <-chan watch.Event, to chan<- watch.Event, stop <-chan struct{}, listsFirst bool) {
 	counts := false
 	begin := sync.OnceFunc(func() {

@@ -11,19 +11,22 @@ import (
 const (
 	// proxyPatience covers an ordinary restart of kube-proxy. Its rules stay in the kernel meanwhile.
 	proxyPatience = 5 * time.Second
-	// shortestProxyPause and longestProxyPause limit the pause between two requests. The longest one applies at rest.
+	// shortestProxyPause and longestProxyPause limit the pause between two requests. The longest
+	// one applies at rest.
 	shortestProxyPause = 250 * time.Millisecond
 	longestProxyPause  = 10 * time.Second
-	// A proxy that worked falters if it does not answer within promptAnswer. From then on, a slow answer is good enough.
+	// A proxy that worked falters if it does not answer within promptAnswer. From then on, a slow
+	// answer is good enough.
 	promptAnswer = 500 * time.Millisecond
 	slowAnswer   = 3 * time.Second
 )
 
 // Proxy checks kube-proxy, or a replacement that has its health port.
 //
-// It keeps a connection open, whose end shows at once that the proxy has stopped. A proxy that hangs does harm only when a Service changes, so
-// each change leads to a request. In both cases, the check falters within a second of the first change that the proxy misses.
-// A proxy that runs but cannot write its rules says so only a minute later.
+// It keeps a connection open, whose end shows at once that the proxy has stopped. A proxy that
+// hangs does harm only when a Service changes, so each change leads to a request. In both cases,
+// the check falters within a second of the first change that the proxy misses. A proxy that runs
+// but cannot write its rules says so only a minute later.
 type Proxy struct {
 	client proxyClient
 	report func(fitness.Evidence, fitness.ByFamily[bool])
@@ -37,7 +40,8 @@ type proxyClient interface {
 	close()
 }
 
-// NewProxy returns a Proxy that passes on the evidence after each request, with the IP families for which the proxy calls itself stalled.
+// NewProxy returns a Proxy that passes on the evidence after each request, with the IP families for
+// which the proxy calls itself stalled.
 func NewProxy(report func(fitness.Evidence, fitness.ByFamily[bool])) *Proxy {
 	doubt := wake.New()
 	return &Proxy{client: newHTTPProxy(healthAddresses, metricsServer, doubt.Notify), report: report, doubt: doubt}
@@ -69,7 +73,8 @@ func (p *Proxy) Start(ctx context.Context) error {
 	}
 }
 
-// ask asks the proxy. The first request needs no look at the rules: after a boot, they are what leads the speaker to the API server.
+// ask asks the proxy. The first request needs no look at the rules: after a boot, they are what
+// leads the speaker to the API server.
 func (p *Proxy) ask(ctx context.Context, before fitness.Evidence) health {
 	limit := slowAnswer
 	if before.IsGood() {

@@ -15,16 +15,18 @@ import (
 	"github.com/herald-lb/herald/internal/fitness"
 )
 
-// healthAddresses lists where the health server of kube-proxy (its flag --healthz-bind-address) or of a replacement listens. On a node with an
-// IPv6 address, k3s binds it to ::1.
+// healthAddresses lists where the health server of kube-proxy (its flag --healthz-bind-address) or
+// of a replacement listens. On a node with an IPv6 address, k3s binds it to ::1.
 var healthAddresses = []string{"127.0.0.1:10256", "[::1]:10256"}
 
 const (
 	// metricsServer has the default of kube-proxy's flag --metrics-bind-address.
 	metricsServer = "http://127.0.0.1:10249"
-	// connectTime limits a connection attempt. The kernel accepts at once, even for a process that hangs, unless a firewall drops the packet.
+	// connectTime limits a connection attempt. The kernel accepts at once, even for a process that
+	// hangs, unless a firewall drops the packet.
 	connectTime = 100 * time.Millisecond
-	// kube-proxy sets the first metric when it starts, and the second one when it has written its rules.
+	// kube-proxy sets the first metric when it starts, and the second one when it has written its
+	// rules.
 	queuedMetric = "kubeproxy_sync_proxy_rules_last_queued_timestamp_seconds"
 	syncedMetric = "kubeproxy_sync_proxy_rules_last_timestamp_seconds"
 
@@ -64,7 +66,8 @@ func (p *httpProxy) dial(ctx context.Context, network, _ string) (net.Conn, erro
 
 var errNoHealthPort = errors.New("nothing accepts on the health port")
 
-// noticedConn relies on [http.Transport], which closes an idle connection as soon as the server has closed it.
+// noticedConn relies on [http.Transport], which closes an idle connection as soon as the server has
+// closed it.
 type noticedConn struct {
 	net.Conn
 	proxy *httpProxy
@@ -86,8 +89,9 @@ type health struct {
 	stalled fitness.ByFamily[bool]
 }
 
-// health asks /livez, because /healthz also fails while the Node is being deleted. Some replacements of kube-proxy have only /healthz.
-// A closed port alone is no failure: it may have moved to another address.
+// health asks /livez, because /healthz also fails while the Node is being deleted. Some
+// replacements of kube-proxy have only /healthz. A closed port alone is no failure: it may have
+// moved to another address.
 func (p *httpProxy) health(ctx context.Context) health {
 	status, body, err := p.askHealthPort(ctx, "/livez")
 	if status == http.StatusNotFound {
@@ -114,7 +118,8 @@ func (p *httpProxy) askHealthPort(ctx context.Context, path string) (status int,
 	return response.StatusCode, body, nil
 }
 
-// stalledFamilies reads an answer with the status 503. kube-proxy names the IP families from Kubernetes 1.33 on. Without that, both count.
+// stalledFamilies reads an answer with the status 503. kube-proxy names the IP families from
+// Kubernetes 1.33 on. Without that, both count.
 func stalledFamilies(body []byte) fitness.ByFamily[bool] {
 	var answer struct {
 		Status map[string]struct{ Healthy bool }
@@ -137,8 +142,9 @@ func (p *httpProxy) servesMetrics(ctx context.Context) bool {
 	return response.StatusCode == http.StatusOK
 }
 
-// lacksRules reports whether kube-proxy has not written any rules since its start. It calls itself healthy before that (SyncLoop in
-// k8s.io/kubernetes/pkg/proxy/iptables). The result is false if the metrics do not tell.
+// lacksRules reports whether kube-proxy has not written any rules since its start. It calls itself
+// healthy before that (SyncLoop in k8s.io/kubernetes/pkg/proxy/iptables). The result is false if
+// the metrics do not tell.
 func (p *httpProxy) lacksRules(ctx context.Context) bool {
 	response, err := p.askMetricsServer(ctx, "/metrics")
 	if err != nil {

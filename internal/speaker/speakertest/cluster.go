@@ -1,5 +1,6 @@
-// Package speakertest has the fakes and sample objects that the tests of the speaker's packages share. In these tests, the speaker runs on the
-// node "node-a", in the namespace "metallb-system". No program imports this package.
+// Package speakertest has the fakes and sample objects that the tests of the speaker's packages
+// share. In these tests, the speaker runs on the node "node-a", in the namespace "metallb-system".
+// No program imports this package.
 package speakertest
 
 import (
@@ -14,7 +15,8 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 )
 
-// Cluster is an API server in memory. It provides only a client, and a cache whose informers report nothing.
+// Cluster is an API server in memory. It provides only a client, and a cache whose informers report
+// nothing.
 type Cluster struct {
 	cluster.Cluster
 	API client.WithWatch

@@ -13,8 +13,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/types"
 )
 
-// Archive returns the image as a tar file in the OCI image layout, which containerd, podman and docker can load:
-// https://github.com/opencontainers/image-spec/blob/main/image-layout.md
+// Archive returns the image as a tar file in the OCI image layout, which containerd, podman and
+// docker can load: https://github.com/opencontainers/image-spec/blob/main/image-layout.md
 // index.json has exactly one entry: either the image, or an index with one image for each platform.
 func (i *Image) Archive(reference string) ([]byte, error) {
 	tag, err := name.NewTag(reference, name.StrictValidation)
@@ -78,8 +78,8 @@ type file struct {
 	data []byte
 }
 
-// layoutFiles returns the files of an OCI image layout. containerd reads the image name from the first annotation, other programs
-// from the second.
+// layoutFiles returns the files of an OCI image layout. containerd reads the image name from the
+// first annotation, other programs from the second.
 func layoutFiles(image v1.Descriptor, blobs [][]byte, tag name.Tag) ([]file, error) {
 	image.Annotations = map[string]string{
 		"io.containerd.image.name":          tag.Name(),

@@ -211,7 +211,8 @@ func read(t *testing.T, archive []byte) (image v1.Image, annotations map[string]
 	return image, entry.Annotations
 }
 
-// readIndex unpacks the archive and reads it with a library for OCI layouts. It returns the index and its only entry.
+// readIndex unpacks the archive and reads it with a library for OCI layouts. It returns the index
+// and its only entry.
 func readIndex(t *testing.T, archive []byte) (v1.ImageIndex, v1.Descriptor) {
 	t.Helper()
 	dir := t.TempDir()

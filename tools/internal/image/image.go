@@ -1,4 +1,5 @@
-// Package image builds container images that contain static Go binaries. It needs no container engine. The same input gives the same bytes.
+// Package image builds container images that contain static Go binaries. It needs no container
+// engine. The same input gives the same bytes.
 package image
 
 import (

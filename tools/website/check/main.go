@@ -1,5 +1,6 @@
-// Command check reads the built website and reports broken links, images without alt text, and files that a page loads from another
-// host. Usage: check DIRECTORY BASE, where BASE is the path of the site on its host, such as /herald/.
+// Command check reads the built website and reports broken links, images without alt text, and
+// files that a page loads from another host. Usage: check DIRECTORY BASE, where BASE is the path of
+// the site on its host, such as /herald/.
 package main
 
 import (

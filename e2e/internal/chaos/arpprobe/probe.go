@@ -1,5 +1,6 @@
-// Package arpprobe continuously sends ARP requests and neighbour solicitations for many addresses, and reports which hosts
-// answer. A separate process on a host of the lab sends the requests, so that their timing does not depend on the calling process.
+// Package arpprobe continuously sends ARP requests and neighbour solicitations for many addresses,
+// and reports which hosts answer. A separate process on a host of the lab sends the requests, so
+// that their timing does not depend on the calling process.
 package arpprobe
 
 import (
@@ -17,9 +18,11 @@ import (
 )
 
 const (
-	// Interval is the time between two requests for the same address, and the resolution of the reported times.
+	// Interval is the time between two requests for the same address, and the resolution of the
+	// reported times.
 	Interval = 50 * time.Millisecond
-	// RareEvery is the value in Targets for addresses that no host should answer for. The probe asks for them less often.
+	// RareEvery is the value in Targets for addresses that no host should answer for. The probe
+	// asks for them less often.
 	RareEvery = 10
 )
 
@@ -51,11 +54,12 @@ type Probe struct {
 	targets io.WriteCloser
 }
 
-// sourceVariable is the environment variable that tells this program to act as the sending process. It contains a Source.
+// sourceVariable is the environment variable that tells this program to act as the sending process.
+// It contains a Source.
 const sourceVariable = "HERALD_ARP_PROBE"
 
-// Start starts a second process of this program on a host, to send the requests. There are no targets at first. The new process runs until the context
-// ends.
+// Start starts a second process of this program on a host, to send the requests. There are no
+// targets at first. The new process runs until the context ends.
 func Start(ctx context.Context, command Command, source Source) (*Probe, error) {
 	text, err := json.Marshal(source)
 	if err != nil {
@@ -98,8 +102,8 @@ func (p *Probe) Next() (r Result, err error) {
 	return r, nil
 }
 
-// Init must be called first in the main function of programs that use this package. If Start has started this process, Init sends
-// the requests and exits. Otherwise it returns.
+// Init must be called first in the main function of programs that use this package. If Start has
+// started this process, Init sends the requests and exits. Otherwise it returns.
 func Init() {
 	text := os.Getenv(sourceVariable)
 	if text == "" {

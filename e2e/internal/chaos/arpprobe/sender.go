@@ -11,7 +11,8 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/arping"
 )
 
-// runSender reads Targets from the input and writes a Result to the output after each interval, until the input ends.
+// runSender reads Targets from the input and writes a Result to the output after each interval,
+// until the input ends.
 func runSender(sourceText string, in io.Reader, out io.Writer) error {
 	var source Source
 	if err := json.Unmarshal([]byte(sourceText), &source); err != nil {

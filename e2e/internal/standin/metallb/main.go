@@ -1,6 +1,7 @@
-// Command metallb stands in for MetalLB 0.16.2 in the tests. Towards the other speakers and the LAN it behaves like
-// MetalLB's speaker in its default configuration: it uses the same gossip with the same key, chooses the same owner for each
-// address, and answers ARP requests. It handles only IPv4 and no BGP. As the controller, it only reports that it is healthy.
+// Command metallb stands in for MetalLB 0.16.2 in the tests. Towards the other speakers and the LAN
+// it behaves like MetalLB's speaker in its default configuration: it uses the same gossip with the
+// same key, chooses the same owner for each address, and answers ARP requests. It handles only IPv4
+// and no BGP. As the controller, it only reports that it is healthy.
 package main
 
 import (
@@ -121,7 +122,8 @@ func (s *speaker) watchServices(ctx context.Context, client kubernetes.Interface
 	return nil
 }
 
-// createMember creates the gossip member, using memberlist's default LAN timing. The key is the SHA-256 sum of the secret.
+// createMember creates the gossip member, using memberlist's default LAN timing. The key is the
+// SHA-256 sum of the secret.
 func (s *speaker) createMember() error {
 	secret, err := os.ReadFile(filepath.Join(os.Getenv("METALLB_ML_SECRET_KEY_PATH"), "secretkey"))
 	if err != nil {
@@ -162,7 +164,8 @@ func (e events) NotifyJoin(*memberlist.Node)   { e.notify() }
 func (e events) NotifyLeave(*memberlist.Node)  { e.notify() }
 func (e events) NotifyUpdate(*memberlist.Node) { e.notify() }
 
-// update chooses the owner of each address again, and announces the addresses that this node has gained.
+// update chooses the owner of each address again, and announces the addresses that this node has
+// gained.
 func (s *speaker) update(ctx context.Context) {
 	services, err := s.services.List(labels.Everything())
 	if err != nil {

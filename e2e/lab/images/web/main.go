@@ -7,8 +7,9 @@
 //	GET /large     16 KiB, which need several packets
 //	GET /clock     the time in RFC 3339, on a new line every 250 ms, without an end
 //
-// The environment variables POD_NAME, NODE_NAME and PORT (default 8080) configure the server. The server also answers UDP datagrams on
-// PORT with the name of the pod. It serves HTTP on port 80 too, so that it can replace nginx in the documentation's examples.
+// The environment variables POD_NAME, NODE_NAME and PORT (default 8080) configure the server. The
+// server also answers UDP datagrams on PORT with the name of the pod. It serves HTTP on port 80
+// too, so that it can replace nginx in the documentation's examples.
 package main
 
 import (
@@ -37,7 +38,8 @@ func main() {
 	log.Fatal(http.ListenAndServe(address, handler(pod, node)))
 }
 
-// exitOnSignal is required because the kernel ignores unhandled signals to the first process of a container.
+// exitOnSignal is required because the kernel ignores unhandled signals to the first process of a
+// container.
 func exitOnSignal() {
 	end := make(chan os.Signal, 1)
 	signal.Notify(end, syscall.SIGTERM, syscall.SIGINT)

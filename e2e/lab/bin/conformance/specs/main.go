@@ -1,4 +1,5 @@
-// Command specs runs the end-to-end specs of Kubernetes' SIG Network. It stands in for e2e.test, which takes much longer to compile.
+// Command specs runs the end-to-end specs of Kubernetes' SIG Network. It stands in for e2e.test,
+// which takes much longer to compile.
 package main
 
 import (
