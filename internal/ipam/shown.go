@@ -73,6 +73,10 @@ func (a *Allocator) shownChanged(key lb.ServiceKey, before []netip.Addr) {
 		a.ledger.ports.freed = true
 	}
 	for _, addr := range slices.Concat(gone, without(now, before)) {
+		wantsIt := func(n need) bool { return slices.Contains(n.addresses, addr) || n.allows(a.pools.poolOf(addr)) }
+		for _, group := range a.waiting.groupsWith(wantsIt) {
+			a.wake(group.keys()...) // their messages may name this Service
+		}
 		for _, other := range a.Users(addr) {
 			if other != key {
 				a.wake(other) // its conflict begins or ends

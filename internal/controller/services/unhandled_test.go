@@ -95,6 +95,21 @@ func TestAServiceKeepsAnAddressThatAnotherOneBeginsToShow(t *testing.T) {
 	})
 }
 
+func TestAWaitingServiceNamesTheNextHolder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		requests := clustertest.Annotated("metallb.io/loadBalancerIPs", "192.0.2.1")
+		theirs := stranger("192.0.2.1")
+		c := newCluster(t, clustertest.Pool("blue", "192.0.2.1-192.0.2.2"), theirs,
+			clustertest.Service("first", 1, requests), clustertest.Service("web", 2, requests))
+		defer c.lead()()
+		c.wantMessage(kube.AddressConflict, "default/theirs")
+		c.Remove(theirs)
+		c.reconcileNamed("theirs")
+		c.wantMessage(kube.AddressAssigned, "with default/first")
+		c.wantMessage(kube.AddressConflict, "")
+	})
+}
+
 // The other Service is ahead in the queue, so Herald has not yet corrected the status.
 func TestNoServiceGetsWhatARivalHasWrittenIntoAStatus(t *testing.T) {
 	c := newCluster(t, clustertest.Pool("blue", "203.0.113.8-203.0.113.10"), clustertest.Service("web", 0))
