@@ -100,9 +100,12 @@ func rootCommand(a *app) *cobra.Command {
 	root.SetIn(a.In)
 	root.SetOut(a.Out)
 	root.SetErr(a.ErrOut)
-	root.AddCommand(initCommand(a), statusCommand(a), testCommand(a), whyCommand(a), doctorCommand(a), reportCommand(a),
-		planCommand(a), adoptCommand(a), drainCommand(a), uiCommand(a), apiServerManifestCommand(a), versionCommand(a))
-	for _, command := range []*cobra.Command{whoCommand(a), poolsCommand(a), bgpCommand(a), failoversCommand(a)} {
+	root.AddCommand(initCommand(a), statusCommand(a), testCommand(a), doctorCommand(a), reportCommand(a),
+		adoptCommand(a), uiCommand(a), apiServerManifestCommand(a), versionCommand(a))
+	for _, command := range []*cobra.Command{
+		whyCommand(a), whoCommand(a), poolsCommand(a), bgpCommand(a), failoversCommand(a),
+		planCommand(a), drainCommand(a),
+	} {
 		command.PersistentPostRunE = a.failWithoutHerald
 		root.AddCommand(command)
 	}

@@ -56,7 +56,7 @@ func (a *app) noteInstallations(c diagnosis.Cluster) {
 	}
 }
 
-// failWithoutHerald keeps an empty list from looking like good news.
+// failWithoutHerald keeps an empty answer from looking like good news.
 func (a *app) failWithoutHerald(*cobra.Command, []string) error {
 	if a.notInstalled == nil {
 		return nil

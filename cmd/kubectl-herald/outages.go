@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/herald-lb/herald/internal/diagnosis"
@@ -24,6 +25,9 @@ const (
 type outageWatch struct {
 	app     *app
 	service argument
+
+	// connections counts those that have a result.
+	connections atomic.Int64
 
 	mu  sync.Mutex // guards the output and err
 	err error
@@ -48,7 +52,7 @@ func watchOutages(ctx context.Context, a *app, in reach.Input, targets []*reach.
 	}
 	all.Wait()
 	if w.err == nil {
-		fmt.Fprintln(a.ErrOut, "No connection has failed.")
+		fmt.Fprintf(a.ErrOut, "None of the %d connections of the watch has failed.\n", w.connections.Load())
 	}
 	return w.err
 }
@@ -63,6 +67,7 @@ func (w *outageWatch) watch(ctx context.Context, t *reach.Target, interval time.
 	}
 	var outages reach.Outages
 	connect.Repeat(ctx, t, interval, func(start time.Time, reply reach.Reply) {
+		w.connections.Add(1)
 		if reply != reach.Answer && outages.Current == nil {
 			w.mu.Lock()
 			fmt.Fprintf(w.app.ErrOut, "%s  %s does not answer\n", start.Format(time.TimeOnly), t.Address)

@@ -70,6 +70,9 @@ func checkStrictARP(d *diagnosis.Diagnosis) Check {
 			out.Skipped = "cannot tell: correct the kernel settings first"
 		}
 	}
+	if hasNoReports(d) {
+		out.Skipped = noReports
+	}
 	if d.RunsMetalLB() {
 		out.Skipped = metalLBRuns
 	}

@@ -5,11 +5,21 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-const noSpeakerRuns = "no speaker runs, and no pool needs one"
+const (
+	noSpeakerRuns = "no speaker runs, and no pool needs one"
+	noReports     = "not checked: no speaker reports"
+)
+
+func hasNoReports(d *diagnosis.Diagnosis) bool {
+	return len(d.States) == 0 && !d.Lacks("ConfigurationState")
+}
 
 // checkReports returns a Check with the node problems that speakers report for the given reasons.
 func checkReports(d *diagnosis.Diagnosis, name string, reasons ...lb.Reason) Check {
 	out := Check{Name: name, Problems: d.ReportedProblems(reasons...)}
+	if hasNoReports(d) {
+		out.Skipped = noReports
+	}
 	if d.RunsMetalLB() {
 		out.Skipped = metalLBRuns
 	}

@@ -50,8 +50,8 @@ func checkSign(d *diagnosis.Diagnosis, c signCheck, problems []diagnosis.Problem
 	case d.RunsMetalLB():
 		check.Skipped = metalLBRuns
 	case d.Lacks("ConfigurationState"):
-	case len(d.States) == 0:
-		check.Skipped = "not checked: no speaker reports"
+	case hasNoReports(d):
+		check.Skipped = noReports
 	case len(nodes) > 0:
 		check.Skipped = notChecked(nodes, why)
 	}

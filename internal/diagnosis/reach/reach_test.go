@@ -306,6 +306,15 @@ func TestTheSampleOfALargeClusterHasTheOwner(t *testing.T) {
 	}
 }
 
+func TestTheClosedPortIsNotThatOfAService(t *testing.T) {
+	w := newWorld(3, 3)
+	ports := []lb.Port{{Protocol: "TCP", Number: 4}, {Protocol: "UDP", Number: 6}}
+	w.Cluster.Services = []diagnosis.Service{{Service: lb.Service{Ports: ports}}}
+	if got := w.unusedPort(); got != 6 {
+		t.Errorf("got port %d, want 6", got)
+	}
+}
+
 func TestOutages(t *testing.T) {
 	// Each letter is a connection, at intervals of half a second.
 	for series, want := range map[string]string{

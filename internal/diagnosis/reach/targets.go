@@ -213,8 +213,18 @@ func (p *path) addClosedPorts(in Input) {
 			add(node.Address, dnsPort)
 		}
 	case address.Protocol == corev1.ProtocolTCP:
-		add(address.Address, unassignedPort)
+		add(address.Address, in.unusedPort())
 	}
+}
+
+// unusedPort returns a TCP port that no Service has. IANA has not assigned the lowest even ports.
+func (in Input) unusedPort() uint16 {
+	port := lb.Port{Protocol: string(corev1.ProtocolTCP), Number: unassignedPort}
+	hasIt := func(s diagnosis.Service) bool { return slices.Contains(s.Ports, port) }
+	for slices.ContainsFunc(in.Cluster.Services, hasIt) {
+		port.Number += 2
+	}
+	return port.Number
 }
 
 // nodesFor returns all nodes, those first that say most about clients.
