@@ -59,6 +59,22 @@ type ServiceL2StatusStatus struct {
 	//
 	// +optional
 	Unannounced []UnannouncedAddress `json:"unannounced,omitempty"`
+
+	// Holders are the other nodes that keep their earlier clients until the drain time ends. They
+	// are listed only while a check finds a fault on some node.
+	//
+	// +optional
+	// +listType=atomic
+	Holders []AddressHolder `json:"holders,omitempty"`
+}
+
+// AddressHolder is a node whose MAC address clients may still use for an address.
+type AddressHolder struct {
+	// Address is the IPv4 or IPv6 address.
+	Address string `json:"address"`
+
+	// Node is the name of the node.
+	Node string `json:"node"`
 }
 
 // UnannouncedAddress is an address of a Service that is not announced, although another address of the Service is.

@@ -133,6 +133,7 @@ func TestEqualComparesEveryField(t *testing.T) {
 		{Message: "message"},
 		{Skipped: []lb.SkippedAddress{{Address: addr("192.0.2.1")}}},
 		{Owners: []lb.AddressOwner{{Node: "node-a"}}},
+		{Holders: []lb.AddressHolder{{Node: "node-a"}}},
 		{Links: []string{}},
 		{Links: []string{"eth0"}},
 		{Announcements: []lb.Announcement{{Address: addr("192.0.2.1")}}},

@@ -28,6 +28,14 @@ type Layer2Verdict struct {
 	Message string
 	// Owners are the nodes that announce the addresses of the Service.
 	Owners []AddressOwner
+	// Holders are the other nodes that keep clients at the addresses that this node announces.
+	Holders []AddressHolder
+}
+
+// AddressHolder is a node that keeps its clients at an address that another node announces.
+type AddressHolder struct {
+	Address netip.Addr
+	Node    NodeName
 }
 
 // AddressOwner is the node that announces an address.
@@ -60,7 +68,8 @@ func (v Layer2Verdict) Announces() bool { return v.Reason == Announced }
 // Equal reports whether all fields are equal.
 func (v Layer2Verdict) Equal(o Layer2Verdict) bool {
 	sameExplanation := v.Reason == o.Reason && v.Message == o.Message && slices.Equal(v.Skipped, o.Skipped)
-	if !sameExplanation || !slices.Equal(v.Owners, o.Owners) || !sameLinks(v.Links, o.Links) {
+	sameNodes := slices.Equal(v.Owners, o.Owners) && slices.Equal(v.Holders, o.Holders)
+	if !sameExplanation || !sameNodes || !sameLinks(v.Links, o.Links) {
 		return false
 	}
 	return slices.EqualFunc(v.Announcements, o.Announcements, Announcement.Equal) &&

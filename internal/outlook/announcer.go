@@ -23,12 +23,20 @@ type Announcer struct {
 	Peers []lb.PeerName
 	// Unannounced lists the addresses that the node reports as not announced.
 	Unannounced []lb.SkippedAddress
+	// Holders are the other nodes that keep layer 2 clients.
+	Holders []lb.AddressHolder
 }
 
 // Layer2Announcer reads a ServiceL2Status.
 func Layer2Announcer(s v1beta1.ServiceL2StatusStatus, second bool) Announcer {
 	a := Announcer{Node: lb.NodeName(s.Node), Second: second, Unannounced: skippedOf(s.Unannounced)}
 	a.Address, _ = lb.ParseAddress(s.Address)
+	for _, h := range s.Holders {
+		address, valid := lb.ParseAddress(h.Address)
+		if valid {
+			a.Holders = append(a.Holders, lb.AddressHolder{Address: address, Node: lb.NodeName(h.Node)})
+		}
+	}
 	return a
 }
 
@@ -69,6 +77,16 @@ func (a Announcer) skips(address netip.Addr) bool {
 		return address != a.Address
 	}
 	return slices.ContainsFunc(a.Unannounced, func(s lb.SkippedAddress) bool { return s.Address == address })
+}
+
+// holdersOf returns the other nodes that keep clients at an address.
+func (a Announcer) holdersOf(address netip.Addr) (out []lb.NodeName) {
+	for _, h := range a.Holders {
+		if h.Address == address {
+			out = append(out, h.Node)
+		}
+	}
+	return out
 }
 
 // current drops the reports of stopped speakers, and those about former addresses of a Service.

@@ -15,7 +15,22 @@ import (
 type Entrance struct {
 	Address netip.Addr
 	Nodes   []lb.NodeName
+	// Holders get no new clients, but keep those that know their MAC address.
+	Holders []lb.NodeName
 }
+
+// Extent says how many connections fail. A higher value is worse.
+type Extent int
+
+// The extents, from best to worst.
+const (
+	NoneFail Extent = iota
+	SomeFail
+	AllFail
+)
+
+// String returns the word for people.
+func (e Extent) String() string { return [...]string{"no", "some", "all"}[e] }
 
 // Failure says why clients of a Service fail. The zero value means that nothing shows that.
 type Failure struct {
@@ -55,22 +70,43 @@ func (s Survey) nodeFailure(svc plan.ServiceEndpoints, entrances []Entrance) Fai
 	if f := s.AllPodsDead(svc.Endpoints); f.Reason != "" {
 		return f
 	}
+	f, _ := s.harm(svc, entrances)
+	return f
+}
+
+// Foresee returns what the clients of an address would suffer if some nodes announced it over one
+// protocol.
+func (s Survey) Foresee(svc plan.ServiceEndpoints, a netip.Addr, by []lb.NodeName) (Failure, Extent) {
+	if s.IsCalm() {
+		return Failure{}, NoneFail
+	}
+	unfit := s.unfit(svc, Entrance{Address: a, Nodes: by})
+	isUnfit := func(node lb.NodeName) bool { return unfit[node] != "" }
+	return s.harm(svc, []Entrance{{Address: a, Nodes: slices.DeleteFunc(slices.Clone(by), isUnfit)}})
+}
+
+// harm names the first cause for which a node fails the clients that it gets or keeps.
+func (s Survey) harm(svc plan.ServiceEndpoints, entrances []Entrance) (Failure, Extent) {
 	var first fitness.Harm
-	extent := "all"
+	extent := AllFail
 	for _, e := range entrances {
 		d := demandOf(svc, e.Address)
-		for _, node := range e.Nodes {
+		for _, node := range slices.Concat(e.Nodes, e.Holders) {
 			harm := cmp.Or(s.death(node), s.notForwarded(node, e.Address), s.Known.Harm(node, d, s.Dead))
+			if harm.Reason != "" && !slices.Contains(e.Nodes, node) {
+				harm.Text += fmt.Sprintf("; %s keeps its earlier clients until the drain time ends", node)
+			}
 			first = cmp.Or(first, harm)
 			if !harm.Total {
-				extent = "some"
+				extent = SomeFail
 			}
 		}
 	}
 	if first.Reason == "" {
-		return Failure{}
+		return Failure{}, NoneFail
 	}
-	return Failure{first.Reason, fmt.Sprintf("%s connections fail: %s: %s", extent, first.Node, first.Text)}
+	message := fmt.Sprintf("%s connections fail: %s: %s", extent, first.Node, first.Text)
+	return Failure{first.Reason, message}, extent
 }
 
 func (s Survey) death(node lb.NodeName) fitness.Harm {

@@ -13,7 +13,7 @@ func TestAStandInWithoutPodsClosesNoPort(t *testing.T) {
 	onB := []lb.Endpoint{{Node: "b", Serving: true}}
 	svc := plan.ServiceEndpoints{Service: lb.Service{LocalTraffic: true}, Endpoints: onB}
 	ports := []Port{{Number: 80, Endpoints: onB}}
-	entrances := []Entrance{{netip.MustParseAddr("192.0.2.1"), []lb.NodeName{"a"}}}
+	entrances := []Entrance{{Address: netip.MustParseAddr("192.0.2.1"), Nodes: []lb.NodeName{"a"}}}
 	if got := (Survey{}).Failure(svc, ports, entrances); got.Reason != "" {
 		t.Errorf("got %v, want no failure", got)
 	}

@@ -45,6 +45,8 @@ func (v Verdict) IsAnnounced() bool {
 type Address struct {
 	Address     netip.Addr
 	Layer2, BGP []lb.NodeName
+	// Holders no longer announce it over layer 2, but keep their earlier clients.
+	Holders []lb.NodeName
 	// Peers get the route.
 	Peers []lb.PeerName
 	// External means that Herald leaves the announcement to another program.
@@ -138,6 +140,7 @@ func (c Cluster) address(address netip.Addr, by []Announcer) Address {
 			notReady.Message = fmt.Sprintf("the last announcing node, %s, is NotReady", a.Node)
 		case a.OverLayer2():
 			out.Layer2 = append(out.Layer2, a.Node)
+			out.Holders = append(out.Holders, a.holdersOf(address)...)
 		default:
 			peers := slices.DeleteFunc(slices.Clone(a.Peers), ofOtherFamily)
 			up, down := c.Sessions.split(a.Node, peers, lb.FamilyOf(address))
@@ -167,11 +170,11 @@ func (a Address) isAnnounced() bool { return len(a.Layer2)+len(a.BGP) > 0 || a.E
 func (c Cluster) entrances(svc plan.ServiceEndpoints, addresses []Address) (out []Entrance, unfit map[lb.NodeName]string) {
 	unfit = map[lb.NodeName]string{}
 	for _, a := range addresses {
-		e := Entrance{Address: a.Address}
+		e := Entrance{Address: a.Address, Holders: slices.DeleteFunc(slices.Clone(a.Holders), c.isDead)}
 		// The speakers grade a node for each protocol separately: the two have different clients.
 		for _, nodes := range [][]lb.NodeName{a.Layer2, a.BGP} {
 			living := slices.DeleteFunc(slices.Clone(nodes), c.isDead)
-			avoided := c.Survey.unfit(svc, Entrance{a.Address, living})
+			avoided := c.Survey.unfit(svc, Entrance{Address: a.Address, Nodes: living})
 			maps.Copy(unfit, avoided)
 			isAvoided := func(node lb.NodeName) bool { return avoided[node] != "" }
 			e.Nodes = append(e.Nodes, slices.DeleteFunc(living, isAvoided)...)

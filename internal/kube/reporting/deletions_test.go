@@ -32,7 +32,7 @@ var statusReporters = map[string]struct {
 	"ServiceL2Status": {&v1beta1.ServiceL2Status{}, func(c *statusCluster, start func(func(context.Context) error)) func(int) {
 		s := c.decided(start, "node-a")
 		return func(n int) {
-			s.Announced(lb.ServiceKey{Namespace: "shop", Name: "web"}, []string{fmt.Sprint("eth", n)})
+			s.Announced(lb.ServiceKey{Namespace: "shop", Name: "web"}, []string{fmt.Sprint("eth", n)}, nil)
 		}
 	}},
 	"ConfigurationState": {&v1beta1.ConfigurationState{}, func(c *statusCluster, start func(func(context.Context) error)) func(int) {

@@ -59,7 +59,7 @@ func TestStatusObjectsAreValidWithLongNames(t *testing.T) {
 				sessions := reporting.NewBGPSessionStates(l, m, guard, "metallb-system", "speaker-x", node)
 				peer, key := lb.PeerName(strings.Repeat("p", 253)), lb.ServiceKey{Namespace: strings.Repeat("s", 63), Name: strings.Repeat("w", 63)}
 				state.Report(nil)
-				layer2.Announced(key, nil)
+				layer2.Announced(key, nil, nil)
 				bgp.Advertised(key, []lb.PeerName{peer})
 				sessions.Report([]lb.SessionState{{Peer: peer, Remote: lb.Remote{Interface: strings.Repeat("e", 15), VRF: strings.Repeat("v", 15)}}})
 				layer2.Decided()

@@ -2,6 +2,7 @@ package reporting
 
 import (
 	"net/netip"
+	"slices"
 
 	"github.com/go-kit/log"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -34,23 +35,30 @@ func NewServiceL2Statuses(l log.Logger, c cluster.Cluster, guard *status.Guard, 
 }
 
 // Announced reports that this node announces the Service on the given links, or on all links if the
-// list is empty. The argument "skipped" lists the addresses that no node announces. Announced does
-// not block.
-func (s *ServiceL2Statuses) Announced(key lb.ServiceKey, links []string, skipped ...lb.SkippedAddress) {
-	s.set(kube.L2StatusName(key), serviceLabels(key), s.status(key, links, skipped))
+// list is empty. The argument "skipped" lists the addresses that no node announces. "holders" are the
+// other nodes that keep clients. Announced does not block.
+func (s *ServiceL2Statuses) Announced(
+	key lb.ServiceKey, links []string, holders []lb.AddressHolder, skipped ...lb.SkippedAddress,
+) {
+	s.set(kube.L2StatusName(key), serviceLabels(key), s.status(key, links, holders, skipped))
 	s.delete(kube.SecondL2StatusName(key))
 }
 
 // AnnouncedSecond is like [ServiceL2Statuses.Announced], but for a node that announces only the
 // second address of the Service.
-func (s *ServiceL2Statuses) AnnouncedSecond(key lb.ServiceKey, links []string, skipped ...lb.SkippedAddress) {
-	s.set(kube.SecondL2StatusName(key), serviceLabels(key), s.status(key, links, skipped))
+func (s *ServiceL2Statuses) AnnouncedSecond(
+	key lb.ServiceKey, links []string, holders []lb.AddressHolder, skipped ...lb.SkippedAddress,
+) {
+	s.set(kube.SecondL2StatusName(key), serviceLabels(key), s.status(key, links, holders, skipped))
 	s.delete(kube.L2StatusName(key))
 }
 
 // AnnouncedAddress is like [ServiceL2Statuses.Announced], but for one of several addresses of a family.
-func (s *ServiceL2Statuses) AnnouncedAddress(key lb.ServiceKey, an lb.Announcement, skipped ...lb.SkippedAddress) {
-	want := s.status(key, an.Links, skipped)
+func (s *ServiceL2Statuses) AnnouncedAddress(
+	key lb.ServiceKey, an lb.Announcement, holders []lb.AddressHolder, skipped ...lb.SkippedAddress,
+) {
+	ofOthers := func(h lb.AddressHolder) bool { return h.Address != an.Address }
+	want := s.status(key, an.Links, slices.DeleteFunc(slices.Clone(holders), ofOthers), skipped)
 	want.Address = an.Address.String()
 	s.set(kube.AddressStatusName(key, an.Address), serviceLabels(key), want)
 }
@@ -60,12 +68,18 @@ func (s *ServiceL2Statuses) WithdrawnAddress(key lb.ServiceKey, a netip.Addr) {
 	s.delete(kube.AddressStatusName(key, a))
 }
 
-func (s *ServiceL2Statuses) status(key lb.ServiceKey, links []string, skipped []lb.SkippedAddress) v1beta1.ServiceL2StatusStatus {
+func (s *ServiceL2Statuses) status(
+	key lb.ServiceKey, links []string, holders []lb.AddressHolder, skipped []lb.SkippedAddress,
+) v1beta1.ServiceL2StatusStatus {
 	out := v1beta1.ServiceL2StatusStatus{
 		Node: string(s.node), ServiceName: key.Name, ServiceNamespace: key.Namespace, Unannounced: unannounced(skipped),
 	}
 	for _, name := range links {
 		out.Interfaces = append(out.Interfaces, v1beta1.InterfaceInfo{Name: name})
+	}
+	for _, h := range holders {
+		holder := v1beta1.AddressHolder{Address: h.Address.String(), Node: string(h.Node)}
+		out.Holders = append(out.Holders, holder)
 	}
 	return out
 }

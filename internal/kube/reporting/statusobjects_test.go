@@ -207,12 +207,12 @@ func TestAStatusIsWrittenAfterARestoreOfEtcd(t *testing.T) {
 		s, web := reporting.NewServiceL2Statuses(log.NewNopLogger(), m, c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a", splitRing), lb.ServiceKey{Namespace: "shop", Name: "web"}
 		start(s.Start)
 		s.Decided()
-		s.Announced(web, []string{"eth0"})
+		s.Announced(web, []string{"eth0"}, nil)
 		c.l2Statuses(t)
-		s.Announced(web, []string{"eth1"})
+		s.Announced(web, []string{"eth1"}, nil)
 		synctest.Wait()
 		restored.Store(new(time.Now()))
-		s.Announced(web, []string{"eth2"})
+		s.Announced(web, []string{"eth2"}, nil)
 		if diff := cmp.Diff(map[string]string{"shop/web": "node-a eth2"}, c.l2Statuses(t)); diff != "" {
 			t.Errorf("(-want +got):\n%s", diff)
 		}
@@ -242,7 +242,7 @@ func TestTheObjectOfAnotherNodeIsNotChanged(t *testing.T) {
 			}
 		}
 		c.meanwhile.Store(&takenOver)
-		a.Announced(web, nil)
+		a.Announced(web, nil, nil)
 		if diff := cmp.Diff(map[string]string{"shop/web": "node-b"}, c.l2Statuses(t)); diff != "" {
 			t.Errorf("(-want +got):\n%s", diff)
 		}
@@ -263,13 +263,13 @@ func (c *statusCluster) onlyL2Status(t *testing.T) *v1beta1.ServiceL2Status {
 func TestAnObjectThatShowsAnotherNodeIsReplaced(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		a, web := c.decided(start, "node-a"), lb.ServiceKey{Namespace: "shop", Name: "web"}
-		a.Announced(web, nil)
+		a.Announced(web, nil, nil)
 		stored := c.onlyL2Status(t)
 		stored.Status.Node = "node-b"
 		if err := c.api.Status().Update(t.Context(), stored); err != nil {
 			t.Fatal(err)
 		}
-		a.Announced(web, []string{"eth0"})
+		a.Announced(web, []string{"eth0"}, nil)
 		if diff := cmp.Diff(map[string]string{"shop/web": "node-a eth0"}, c.l2Statuses(t)); diff != "" {
 			t.Errorf("(-want +got):\n%s", diff)
 		}
@@ -279,13 +279,13 @@ func TestAnObjectThatShowsAnotherNodeIsReplaced(t *testing.T) {
 func TestAStatusThatAUserRecreatedIsReplaced(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		a, web := c.decided(start, "node-a"), lb.ServiceKey{Namespace: "shop", Name: "web"}
-		a.Announced(web, nil)
+		a.Announced(web, nil, nil)
 		stored := c.onlyL2Status(t)
 		empty := &v1beta1.ServiceL2Status{ObjectMeta: metav1.ObjectMeta{Namespace: "metallb-system", Name: stored.Name}}
 		if err := errors.Join(c.api.Delete(t.Context(), stored), c.api.Create(t.Context(), empty)); err != nil {
 			t.Fatal(err)
 		}
-		a.Announced(web, nil) // simulates the watch event for the deleted object
+		a.Announced(web, nil, nil) // simulates the watch event for the deleted object
 		time.Sleep(3 * time.Second)
 		if diff := cmp.Diff(map[string]string{"shop/web": "node-a"}, c.l2Statuses(t)); diff != "" {
 			t.Errorf("statuses (-want +got):\n%s", diff)
@@ -302,11 +302,11 @@ func TestAServiceL2StatusShowsTheNodeThatAnnounces(t *testing.T) {
 			do   func()
 			want map[string]string
 		}{
-			{"announced", func() { a.Announced(web, nil); a.Announced(api, []string{"eth0", "eth1"}) }, map[string]string{"shop/web": "node-a", "shop/api": "node-a eth0 eth1"}},
-			{"announced on other links", func() { a.Announced(api, []string{"eth1"}) }, map[string]string{"shop/web": "node-a", "shop/api": "node-a eth1"}},
-			{"announced on all links", func() { a.Announced(api, nil) }, map[string]string{"shop/web": "node-a", "shop/api": "node-a"}},
-			{"taken over before the other node withdraws", func() { b.Announced(web, nil); synctest.Wait(); a.Withdrawn(web) }, map[string]string{"shop/web": "node-b", "shop/api": "node-a"}},
-			{"taken over after the other node has withdrawn", func() { a.Withdrawn(api); synctest.Wait(); b.Announced(api, nil) }, map[string]string{"shop/web": "node-b", "shop/api": "node-b"}},
+			{"announced", func() { a.Announced(web, nil, nil); a.Announced(api, []string{"eth0", "eth1"}, nil) }, map[string]string{"shop/web": "node-a", "shop/api": "node-a eth0 eth1"}},
+			{"announced on other links", func() { a.Announced(api, []string{"eth1"}, nil) }, map[string]string{"shop/web": "node-a", "shop/api": "node-a eth1"}},
+			{"announced on all links", func() { a.Announced(api, nil, nil) }, map[string]string{"shop/web": "node-a", "shop/api": "node-a"}},
+			{"taken over before the other node withdraws", func() { b.Announced(web, nil, nil); synctest.Wait(); a.Withdrawn(web) }, map[string]string{"shop/web": "node-b", "shop/api": "node-a"}},
+			{"taken over after the other node has withdrawn", func() { a.Withdrawn(api); synctest.Wait(); b.Announced(api, nil, nil) }, map[string]string{"shop/web": "node-b", "shop/api": "node-b"}},
 			{"withdrawn", func() { b.Withdrawn(api) }, map[string]string{"shop/web": "node-b"}},
 		} {
 			step.do()
@@ -322,11 +322,11 @@ func TestAServiceL2StatusIsCreatedAgainWhenTheOtherNodeWithdraws(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		a, b := c.decided(start, "node-a"), c.decided(start, "node-b")
 		web := lb.ServiceKey{Namespace: "shop", Name: "web"}
-		a.Announced(web, nil)
+		a.Announced(web, nil, nil)
 		synctest.Wait()
-		b.Announced(web, nil)
+		b.Announced(web, nil, nil)
 		synctest.Wait()
-		a.Announced(web, nil) // simulates the watch event after the other speaker has replaced the object
+		a.Announced(web, nil, nil) // simulates the watch event after the other speaker has replaced the object
 		time.Sleep(3 * time.Second)
 		b.Withdrawn(web)
 		if n := c.guards["node-a"].Contested()["ServiceL2Status"] + c.guards["node-b"].Contested()["ServiceL2Status"]; n != 0 {
@@ -346,11 +346,11 @@ func TestASpeakerRestoresItsStatusSoonAfterAStall(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		a, b := c.decided(start, "node-a"), c.decided(start, "node-b")
 		web := lb.ServiceKey{Namespace: "shop", Name: "web"}
-		a.Announced(web, nil)
+		a.Announced(web, nil, nil)
 		time.Sleep(time.Hour)
-		b.Announced(web, nil)
+		b.Announced(web, nil, nil)
 		time.Sleep(25 * time.Second)
-		a.Announced(web, nil) // simulates the watch event after the other speaker has replaced the object
+		a.Announced(web, nil, nil) // simulates the watch event after the other speaker has replaced the object
 		time.Sleep(100 * time.Millisecond)
 		b.Withdrawn(web)
 		time.Sleep(1500 * time.Millisecond)
@@ -373,8 +373,8 @@ func TestTwoSpeakersThatContendForAStatusWriteItRarely(t *testing.T) {
 		contend := func(d time.Duration) int32 {
 			before := c.writes.Load()
 			for until := time.Now().Add(d); time.Now().Before(until); time.Sleep(10 * time.Millisecond) {
-				a.Announced(web, nil) // simulates the watch event after the other speaker has replaced the object
-				b.Announced(web, nil)
+				a.Announced(web, nil, nil) // simulates the watch event after the other speaker has replaced the object
+				b.Announced(web, nil, nil)
 			}
 			return c.writes.Load() - before
 		}
@@ -395,7 +395,7 @@ func TestTwoSpeakersThatContendForAStatusWriteItRarely(t *testing.T) {
 			t.Errorf("the node without the object must have a rival, and the other node must have none (-want +got):\n%s", diff)
 		}
 		keeps.Withdrawn(web)
-		waits.Announced(web, nil)
+		waits.Announced(web, nil, nil)
 		time.Sleep(30 * time.Second)
 		if diff := cmp.Diff(map[string]string{"shop/web": string(other)}, c.l2Statuses(t)); diff != "" {
 			t.Errorf("after the other node has withdrawn (-want +got):\n%s", diff)
@@ -417,7 +417,7 @@ func TestASplitRingWritesAFewStatusesAndThenNone(t *testing.T) {
 		announce := func(speakers []*reporting.ServiceL2Statuses) {
 			for _, s := range speakers {
 				for i := range services {
-					s.Announced(lb.ServiceKey{Namespace: "shop", Name: fmt.Sprintf("web-%d", i)}, nil)
+					s.Announced(lb.ServiceKey{Namespace: "shop", Name: fmt.Sprintf("web-%d", i)}, nil, nil)
 				}
 			}
 			time.Sleep(time.Second)
@@ -446,11 +446,11 @@ func TestAServiceL2StatusIsMissingOnlyBrieflyAfterALongSplit(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		a, b := c.decided(start, "node-a"), c.decided(start, "node-b")
 		web := lb.ServiceKey{Namespace: "shop", Name: "web"}
-		a.Announced(web, nil)
+		a.Announced(web, nil, nil)
 		time.Sleep(time.Hour)
-		b.Announced(web, nil)
+		b.Announced(web, nil, nil)
 		for range 80 {
-			a.Announced(web, nil) // simulates the watch event after the other speaker has replaced the object
+			a.Announced(web, nil, nil) // simulates the watch event after the other speaker has replaced the object
 			time.Sleep(time.Second)
 		}
 		b.Withdrawn(web)
@@ -466,11 +466,11 @@ func TestAServiceL2StatusIsRestoredWhenTheNodeOfTheOtherSpeakerFails(t *testing.
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		a, b := c.decided(start, "node-a"), c.decided(start, "node-b")
 		web := lb.ServiceKey{Namespace: "shop", Name: "web"}
-		a.Announced(web, nil)
+		a.Announced(web, nil, nil)
 		time.Sleep(time.Hour)
-		b.Announced(web, nil)
+		b.Announced(web, nil, nil)
 		synctest.Wait()
-		a.Announced(web, nil) // simulates the watch event after the other speaker has replaced the object
+		a.Announced(web, nil, nil) // simulates the watch event after the other speaker has replaced the object
 		if diff := cmp.Diff(map[string]string{"shop/web": "node-b"}, c.l2Statuses(t)); diff != "" {
 			t.Errorf("while both nodes work (-want +got):\n%s", diff)
 		}
@@ -499,11 +499,11 @@ func TestAWithdrawnServiceL2StatusIsNotContested(t *testing.T) {
 		a = reporting.NewServiceL2Statuses(log.NewNopLogger(), m, c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a", splitRing)
 		start(a.Start)
 		a.Decided()
-		a.Announced(web, nil)
+		a.Announced(web, nil, nil)
 		time.Sleep(time.Hour)
-		c.decided(start, "node-b").Announced(web, nil)
+		c.decided(start, "node-b").Announced(web, nil, nil)
 		synctest.Wait()
-		a.Announced(web, nil) // simulates the watch event after the other speaker has replaced the object
+		a.Announced(web, nil, nil) // simulates the watch event after the other speaker has replaced the object
 		time.Sleep(time.Minute)
 		if len(a.Rivals()) > 0 || len(c.guards["node-a"].Contested()) > 0 {
 			t.Errorf("after this node has withdrawn the Service, rivals %v contend for %v", a.Rivals(), c.guards["node-a"].Contested())
@@ -516,10 +516,10 @@ func TestAWithdrawnServiceL2StatusIsNotContested(t *testing.T) {
 func TestARecentServiceL2StatusOfACrashedSpeakerIsReplaced(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		web := lb.ServiceKey{Namespace: "shop", Name: "web"}
-		c.decided(start, "node-b").Announced(web, nil) // node-b does nothing after this, as if it had crashed
+		c.decided(start, "node-b").Announced(web, nil, nil) // node-b does nothing after this, as if it had crashed
 		time.Sleep(time.Second)
 		a := c.decided(start, "node-a")
-		a.Announced(web, nil)
+		a.Announced(web, nil, nil)
 		if diff := cmp.Diff(map[string]string{"shop/web": "node-a"}, c.l2Statuses(t)); diff != "" || len(a.Rivals()) > 0 {
 			t.Errorf("rivals %v, statuses (-want +got):\n%s", a.Rivals(), diff)
 		}
@@ -530,12 +530,12 @@ func TestARecentServiceL2StatusOfACrashedSpeakerIsReplaced(t *testing.T) {
 func TestAMemberOfTheRingReplacesANewServiceL2StatusAtOnce(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		web := lb.ServiceKey{Namespace: "shop", Name: "web"}
-		c.decided(start, "node-a").Announced(web, nil)
+		c.decided(start, "node-a").Announced(web, nil, nil)
 		synctest.Wait()
 		b := reporting.NewServiceL2Statuses(log.NewNopLogger(), c.manager("node-b"), c.newGuard("node-b"), "metallb-system", "speaker-x", "node-b", func(n lb.NodeName) bool { return n == "node-a" })
 		start(b.Start)
 		b.Decided()
-		b.Announced(web, nil)
+		b.Announced(web, nil, nil)
 		synctest.Wait()
 		var list v1beta1.ServiceL2StatusList
 		if err := c.api.List(t.Context(), &list); err != nil || len(list.Items) != 1 || list.Items[0].Status.Node != "node-b" {
@@ -550,7 +550,7 @@ func TestAProgramThatKeepsChangingAServiceL2StatusCausesFewWrites(t *testing.T) 
 		contend := func(seconds int) int32 {
 			c.writes.Store(0)
 			for range seconds {
-				s.Announced(web, nil) // simulates the watch event
+				s.Announced(web, nil, nil) // simulates the watch event
 				time.Sleep(time.Second)
 				var list v1beta1.ServiceL2StatusList
 				if err := c.api.List(t.Context(), &list); err != nil || len(list.Items) != 1 {
@@ -583,17 +583,17 @@ func TestOnlyUnexplainedDeletionsMakeAServiceL2StatusContested(t *testing.T) {
 		running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 			a, b := c.decided(start, "node-a"), c.decided(start, "node-b")
 			web := lb.ServiceKey{Namespace: "shop", Name: "web"}
-			a.Announced(web, nil)
+			a.Announced(web, nil, nil)
 			for range 4 {
 				time.Sleep(20 * time.Second)
-				b.Announced(web, nil)
+				b.Announced(web, nil, nil)
 				time.Sleep(2 * time.Second)
 				b.Withdrawn(web)
 				synctest.Wait()
 				if wasCutOff {
 					a.Reunited()
 				}
-				a.Announced(web, nil) // simulates the watch event
+				a.Announced(web, nil, nil) // simulates the watch event
 			}
 			time.Sleep(time.Second)
 			if contested := c.guards["node-a"].Contested(); (len(contested) == 0) != wasCutOff {
@@ -608,13 +608,13 @@ func TestAServiceL2StatusIsWrittenOnlyOnChanges(t *testing.T) {
 		s := reporting.NewServiceL2Statuses(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a", splitRing)
 		start(s.Start)
 		web := lb.ServiceKey{Namespace: "shop", Name: "web"}
-		s.Announced(web, []string{"eth0"})
+		s.Announced(web, []string{"eth0"}, nil)
 		if got := c.l2Statuses(t); len(got) > 0 {
 			t.Errorf("statuses were written before the call of Decided: %v", got)
 		}
 		s.Decided()
 		for range 3 {
-			s.Announced(web, []string{"eth0"})
+			s.Announced(web, []string{"eth0"}, nil)
 			s.Decided()
 			c.l2Statuses(t)
 		}
@@ -629,7 +629,7 @@ func TestStatusesAreWrittenSoonAfterALongOutageOfTheAPIServer(t *testing.T) {
 		s := reporting.NewServiceL2Statuses(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a", splitRing)
 		start(s.Start)
 		c.refuses.Store(true)
-		s.Announced(lb.ServiceKey{Namespace: "shop", Name: "web"}, nil)
+		s.Announced(lb.ServiceKey{Namespace: "shop", Name: "web"}, nil, nil)
 		s.Decided()
 		time.Sleep(3 * time.Hour)
 		c.refuses.Store(false)
@@ -645,7 +645,7 @@ func TestAFailedWriteOfAServiceL2StatusIsRetried(t *testing.T) {
 		s := reporting.NewServiceL2Statuses(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a", splitRing)
 		start(s.Start)
 		c.refuses.Store(true)
-		s.Announced(lb.ServiceKey{Namespace: "shop", Name: "web"}, nil)
+		s.Announced(lb.ServiceKey{Namespace: "shop", Name: "web"}, nil, nil)
 		s.Decided()
 		synctest.Wait()
 		c.refuses.Store(false)

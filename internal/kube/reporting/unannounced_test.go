@@ -29,13 +29,13 @@ func TestAnnouncersReportUnannouncedAddresses(t *testing.T) {
 	}{
 		"layer 2": {func(m manager) func(context.Context) error {
 			s := reporting.NewServiceL2Statuses(log.NewNopLogger(), m, status.NewGuard(m.reader, nil), "metallb-system", "speaker-x", "node-a", splitRing)
-			s.Announced(web, nil, skipped)
+			s.Announced(web, nil, nil, skipped)
 			s.Decided()
 			return s.Start
 		}, nil, false},
 		"only the second address over layer 2": {func(m manager) func(context.Context) error {
 			s := reporting.NewServiceL2Statuses(log.NewNopLogger(), m, status.NewGuard(m.reader, nil), "metallb-system", "speaker-x", "node-a", splitRing)
-			s.AnnouncedSecond(web, nil, skipped)
+			s.AnnouncedSecond(web, nil, nil, skipped)
 			s.Decided()
 			return s.Start
 		}, nil, true},

@@ -160,7 +160,19 @@ func (s *reconciler) answerAsOwner() Claim {
 		}
 	}
 	slices.Sort(claim.Holders)
+	s.result.Keepers = s.keepers()
 	return claim
+}
+
+// keepers returns the other holders whose clients need no burst before the drain ends.
+func (s *reconciler) keepers() (out []lb.NodeName) {
+	for _, e := range s.entries {
+		if e.node != s.table.self && e.hold == Certain && !s.cannotServe(e) {
+			out = append(out, e.node)
+		}
+	}
+	slices.Sort(out)
+	return out
 }
 
 // failedHolder returns a holder whose clients need a burst, or "". It prefers the previous owner.

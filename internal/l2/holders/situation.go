@@ -82,6 +82,8 @@ type Result struct {
 	Burst bool
 	// Failed is a holder whose clients need a burst, or "".
 	Failed lb.NodeName
+	// Keepers are the other nodes that keep their clients while this one is the owner, sorted.
+	Keepers []lb.NodeName
 	// GainedFrom is the node that had the address, if this node has just become its owner.
 	GainedFrom lb.NodeName
 	// TakenBy is the node that has taken the address while this one hears no other speaker.

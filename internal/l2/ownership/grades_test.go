@@ -145,6 +145,34 @@ func TestMissingRoutesDoNotCountWhileASpeakerIgnoresThem(t *testing.T) {
 	f.expectBurst(t, "for a missing route", "")
 }
 
+func TestTheOwnerReportsWhoKeepsClientsWhileANodeHasAFault(t *testing.T) {
+	s := podsOn(false, "a")
+	s.Endpoints[0].Target.Address = ip("10.244.1.2")
+	f := healthy(s)
+	expect := func(when string, want ...lb.AddressHolder) {
+		t.Helper()
+		got := f.services.byKey[s.Key].reported
+		if !got.Announces() || !slices.Equal(got.Holders, want) {
+			t.Errorf("%s: reported %+v, want an announcement with the holders %v", when, got, want)
+		}
+	}
+	f.view.Nodes = []lb.Node{{Name: "a"}, {Name: "b", Excluded: true}, {Name: "c"}}
+	f.step(Cluster{View: f.view})
+	expect("in a drain among healthy nodes")
+
+	unrouted := allWork
+	unrouted.Routes.IPv4 = fitness.Routes{Kind: fitness.Direct, Missing: fitness.NodeSetOf("a")}
+	f.step(saying("b", unrouted))
+	expect("without the route", lb.AddressHolder{Address: ofB, Node: "b"})
+	f.step(saying("b", allWork))
+	expect("with the route")
+	f.step(saying("b", unrouted))
+	expect("without the route again", lb.AddressHolder{Address: ofB, Node: "b"})
+	f.expectBurst(t, "for a missing route", "")
+	f.pass(f.view.DrainTime + holders.BurstTime)
+	expect("after the drain time")
+}
+
 func TestSignsDoNotCountWhileAMetalLBSpeakerRuns(t *testing.T) {
 	f := healthy(podsOn(false, "a", "b", "c"))
 	released := saying("c", allWork)

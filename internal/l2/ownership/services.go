@@ -29,6 +29,9 @@ type services struct {
 	allStale bool
 	// preemptors holds the nodes that have taken addresses for which this node is elected.
 	preemptors map[netip.Addr]lb.NodeName
+	// holders has the other nodes that keep clients at the addresses of this node, as far as they
+	// are reported.
+	holders map[netip.Addr][]lb.NodeName
 	// others holds the other nodes while gossip is off.
 	others map[lb.NodeName]*liveness.Node
 	// scratch is the memory that electionOf reuses for its list of Services.
@@ -41,7 +44,7 @@ type service struct {
 	// verdict is the result of its last election.
 	verdict lb.Layer2Verdict
 	// reported is the last verdict in Actions.Verdicts. It differs from the election while another
-	// node has taken an address.
+	// node has taken an address, or keeps clients.
 	reported lb.Layer2Verdict
 	// position is the index in services.list. It changes if another Service is deleted.
 	position int
@@ -53,8 +56,8 @@ type service struct {
 func newServices() services {
 	return services{
 		byKey: map[lb.ServiceKey]*service{}, index: plan.NewAddressIndex(),
-		preemptors: map[netip.Addr]lb.NodeName{},
-		byOwner:    map[lb.NodeName]map[*service]struct{}{}, others: map[lb.NodeName]*liveness.Node{},
+		preemptors: map[netip.Addr]lb.NodeName{}, holders: map[netip.Addr][]lb.NodeName{},
+		byOwner: map[lb.NodeName]map[*service]struct{}{}, others: map[lb.NodeName]*liveness.Node{},
 	}
 }
 

@@ -32,6 +32,8 @@ func (m *Machine) reconcileAddresses() {
 		m.detector.Handle(m.now, conflict.OwnersChanged{})
 		m.advice.outdated = true
 	}
+	// Among equally fit nodes, the holders change no verdict, and are not worth a write.
+	holdersMatter := len(due) > 0 && m.grader.Grades().Nodes.MayDiffer()
 	for _, addr := range due {
 		e := m.electionOf(addr)
 		r := m.holders.Reconcile(m.now, addr, m.situationOf(addr, e))
@@ -48,6 +50,10 @@ func (m *Machine) reconcileAddresses() {
 		if r.Released {
 			m.detector.Handle(m.now, conflict.Released(addr))
 		}
+		if !holdersMatter {
+			r.Keepers = nil
+		}
+		m.setHolders(addr, r.Keepers)
 		m.setPreemptor(addr, r.TakenBy)
 		m.reportTakeover(addr, e, r)
 	}

@@ -25,12 +25,32 @@ func (m *Machine) setPreemptor(a netip.Addr, preemptor lb.NodeName) {
 	}
 }
 
+// setHolders records which other nodes keep clients at an address of this one.
+func (m *Machine) setHolders(a netip.Addr, nodes []lb.NodeName) {
+	all := &m.services
+	if slices.Equal(all.holders[a], nodes) {
+		return
+	}
+	all.holders[a] = nodes
+	if len(nodes) == 0 {
+		delete(all.holders, a)
+	}
+	for _, key := range all.index.At(a) {
+		m.reportVerdict(all.byKey[key])
+	}
+}
+
 // reportVerdict reports what this node does for a Service, if that has changed.
 func (m *Machine) reportVerdict(s *service) {
 	v := s.verdict
 	for i, o := range s.verdict.Owners {
 		if preemptor := m.services.preemptors[o.Address]; preemptor != "" {
 			v = takenBy(v, i, preemptor)
+		}
+	}
+	for _, an := range v.Announcements {
+		for _, node := range m.services.holders[an.Address] {
+			v.Holders = append(v.Holders, lb.AddressHolder{Address: an.Address, Node: node})
 		}
 	}
 	if v.Equal(s.reported) {

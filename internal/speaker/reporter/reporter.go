@@ -325,12 +325,12 @@ func (r *Reporter) writeLayer2Statuses(v ownership.Verdict) {
 	case several:
 		statuses.Withdrawn(v.Key)
 		for _, an := range now.Announcements {
-			statuses.AnnouncedAddress(v.Key, an, now.Skipped...)
+			statuses.AnnouncedAddress(v.Key, an, now.Holders, now.Skipped...)
 		}
 	case now.Announces() && now.Announcements[0].Address != v.Service.Addresses[0]:
-		statuses.AnnouncedSecond(v.Key, now.Links, now.Skipped...)
+		statuses.AnnouncedSecond(v.Key, now.Links, now.Holders, now.Skipped...)
 	case now.Announces():
-		statuses.Announced(v.Key, now.Links, now.Skipped...)
+		statuses.Announced(v.Key, now.Links, now.Holders, now.Skipped...)
 	case v.Before.Announces():
 		statuses.Withdrawn(v.Key)
 	}

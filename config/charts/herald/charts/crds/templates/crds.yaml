@@ -3754,6 +3754,26 @@ spec:
                 description: Address is the one address that this object is about.
                   It is set only if the Service has several addresses of one IP family.
                 type: string
+              holders:
+                description: |-
+                  Holders are the other nodes that keep their earlier clients until the drain time ends. They
+                  are listed only while a check finds a fault on some node.
+                items:
+                  description: AddressHolder is a node whose MAC address clients may
+                    still use for an address.
+                  properties:
+                    address:
+                      description: Address is the IPv4 or IPv6 address.
+                      type: string
+                    node:
+                      description: Node is the name of the node.
+                      type: string
+                  required:
+                  - address
+                  - node
+                  type: object
+                type: array
+                x-kubernetes-list-type: atomic
               interfaces:
                 description: |-
                   Interfaces are the network interfaces on which the node answers. The list is empty if the L2Advertisements allow all
