@@ -83,15 +83,15 @@ func removeUnsent(routes []Route, sessions outlook.Sessions, unknown map[nodePee
 	return sent
 }
 
-// ComputeRoutes returns the routes of all nodes, and the set of addresses that have a route.
-func ComputeRoutes(view plan.View, services []plan.ServiceEndpoints) ([]Route, map[ServiceAddress]bool) {
+// ComputeRoutes returns the routes of all nodes, and the nodes that advertise each address.
+func ComputeRoutes(view plan.View, services []plan.ServiceEndpoints) ([]Route, map[ServiceAddress][]lb.NodeName) {
 	type route struct {
 		peer       lb.PeerName
 		prefix     netip.Prefix
 		attributes string
 	}
 	nodes := map[route][]lb.NodeName{}
-	advertised := map[ServiceAddress]bool{}
+	advertised := map[ServiceAddress][]lb.NodeName{}
 	sharers := make([][]plan.ServiceEndpoints, len(services))
 	for i, s := range services {
 		sharers[i] = sharersOf(s.Service, services)
@@ -110,7 +110,8 @@ func ComputeRoutes(view plan.View, services []plan.ServiceEndpoints) ([]Route, m
 			merged.Set(s.Service.Key, verdict.Routes)
 			for _, a := range s.Service.Addresses {
 				if verdict.Advertises() && !slices.ContainsFunc(verdict.Skipped, func(skipped lb.SkippedAddress) bool { return skipped.Address == a }) {
-					advertised[ServiceAddress{Service: s.Service.Key, Address: a}] = true
+					at := ServiceAddress{Service: s.Service.Key, Address: a}
+					advertised[at] = append(advertised[at], n.Name)
 				}
 			}
 		}

@@ -77,7 +77,10 @@ func (p *Planner) ExplainOwner(node lb.NodeName, svc lb.Service, a netip.Addr) (
 	if why := p.whyUnreachable(p.selecting(svc, a), node, a); why != "" {
 		return 0, why
 	}
-	findings := p.view.Fitness.Findings(node)
+	// That others lack the route to its pods makes a node no worse owner. It is often the best.
+	unrouted := p.view.Fitness.Unrouted(node)
+	isUnrouted := func(f fitness.Finding) bool { return f.Text == unrouted }
+	findings := slices.DeleteFunc(p.view.Fitness.Findings(node), isUnrouted)
 	switch {
 	case r == noLink:
 		return 0, fmt.Sprintf("%s has no usable interface for %s", node, a)

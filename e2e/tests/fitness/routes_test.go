@@ -45,7 +45,10 @@ func TestTheRouteToThePodsOfANodeIsWithdrawn(t *testing.T) {
 		s.awaitTold("doctor", told, "!Nodes reach the pods of other nodes ok", problem)
 		s.awaitCondition(bgp, "False PodNetworkFailed: some connections fail: "+told)
 		s.awaitTold("why "+s.app+bgp, "some connections fail: "+told, problem)
-		s.awaitCondition(layer2, "True ")
+		kept := fmt.Sprintf("some connections fail: %s; %s keeps its earlier clients", told, s.victim)
+		s.awaitCondition(layer2, "False PodNetworkFailed: "+kept)
+		s.awaitTold("why "+s.app+layer2, kept, problem)
+		s.awaitTold("drain "+string(away), "This change disrupts", "connections fail: "+told, problem)
 
 		t.Log("the routes return")
 		s.must(s.restoreRoutes(s.ctx))

@@ -210,16 +210,35 @@ func announcementLoss(now, then settled, s diagnosis.Service, existed bool) stri
 			}
 		case after.node == "" && before.node != "":
 			losses = append(losses, fmt.Sprintf("%s is no longer announced over layer 2", a))
-		case now.advertised[at] && !then.advertised[at]:
+		case len(now.advertised[at]) > 0 && len(then.advertised[at]) == 0:
 			losses = append(losses, fmt.Sprintf("%s is no longer announced over BGP", a))
 		case after.score < before.score:
 			losses = append(losses, after.problem)
+		default:
+			losses = append(losses, newFailures(now, then, s.Service, at)...)
 		}
 	}
 	if len(unannounced) > 0 {
 		losses = append(losses, fmt.Sprintf("no node announces %s: %s", lb.JoinAddresses(unannounced), then.whyUnannounced(s, unannounced)))
 	}
-	return strings.Join(losses, "; ")
+	return strings.Join(slices.Compact(losses), "; ")
+}
+
+// newFailures describes for each protocol why the next nodes of an address fail more connections
+// than the present ones.
+func newFailures(now, then settled, svc lb.Service, at diagnosis.ServiceAddress) (out []string) {
+	compare := func(before, after []lb.NodeName) {
+		_, was := now.failure(svc, at.Address, before...)
+		why, is := then.failure(svc, at.Address, after...)
+		if len(before) > 0 && is > was {
+			out = append(out, why)
+		}
+	}
+	if owner := now.owners[at].node; owner != "" {
+		compare([]lb.NodeName{owner}, []lb.NodeName{then.owners[at].node})
+	}
+	compare(now.advertised[at], then.advertised[at])
+	return out
 }
 
 // ownerChanges compares the layer 2 owners. It also counts the addresses that it cannot compare,

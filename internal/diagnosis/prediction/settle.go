@@ -8,6 +8,7 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/outlook"
 	"github.com/herald-lb/herald/internal/plan"
 )
 
@@ -19,10 +20,10 @@ type settled struct {
 	*diagnosis.Diagnosis
 	// refusals holds, for each Service, why it lost an address or got none.
 	refusals map[lb.ServiceKey]string
-	// owners are the nodes that announce the addresses over layer 2. advertised marks the addresses
-	// that have a BGP route.
+	// owners are the nodes that announce the addresses over layer 2. advertised has those that
+	// have a BGP route for them.
 	owners     map[diagnosis.ServiceAddress]owner
-	advertised map[diagnosis.ServiceAddress]bool
+	advertised map[diagnosis.ServiceAddress][]lb.NodeName
 	routes     []diagnosis.Route
 	found      []FoundSession
 }
@@ -80,7 +81,13 @@ func findHomes(d *diagnosis.Diagnosis, assigned []diagnosis.Service) {
 // announces reports whether a node announces an address of a Service.
 func (s settled) announces(key lb.ServiceKey, a netip.Addr) bool {
 	at := diagnosis.ServiceAddress{Service: key, Address: a}
-	return s.advertised[at] || s.owners[at].node != ""
+	return len(s.advertised[at]) > 0 || s.owners[at].node != ""
+}
+
+// failure returns what the clients of an address suffer that reach it through some nodes.
+func (s settled) failure(svc lb.Service, a netip.Addr, by ...lb.NodeName) (string, outlook.Extent) {
+	f, extent := s.Survey.Foresee(plan.ServiceEndpoints{Service: svc, Endpoints: s.Endpoints[svc.Key]}, a, by)
+	return f.Message, extent
 }
 
 // whyUnannounced returns why no node announces some addresses of a Service.
