@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"cmp"
 	"maps"
+	"net/netip"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -54,6 +55,14 @@ func (d *Diagnosis) judge(s Service) outlook.Verdict {
 		return d.known.JudgeExternal(service, d.portsOf(s))
 	}
 	return d.known.Judge(service, d.portsOf(s), d.Announcers[s.Key])
+}
+
+// Foresee returns why and how many connections to an address would fail if some nodes announced it
+// over one protocol.
+func (d *Diagnosis) Foresee(svc lb.Service, a netip.Addr, by []lb.NodeName) (string, outlook.Extent) {
+	service := plan.ServiceEndpoints{Service: svc, Endpoints: d.Endpoints[svc.Key]}
+	failure, extent := d.Survey.Foresee(service, a, by)
+	return failure.Message, extent
 }
 
 // NeedsReports returns true if the conditions may not show the verdict about some Service. The

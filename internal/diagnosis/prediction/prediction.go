@@ -228,8 +228,8 @@ func announcementLoss(now, then settled, s diagnosis.Service, existed bool) stri
 // than the present ones.
 func newFailures(now, then settled, svc lb.Service, at diagnosis.ServiceAddress) (out []string) {
 	compare := func(before, after []lb.NodeName) {
-		_, was := now.failure(svc, at.Address, before...)
-		why, is := then.failure(svc, at.Address, after...)
+		_, was := now.Foresee(svc, at.Address, before)
+		why, is := then.Foresee(svc, at.Address, after)
 		if len(before) > 0 && is > was {
 			out = append(out, why)
 		}

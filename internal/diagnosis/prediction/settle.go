@@ -8,7 +8,6 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/outlook"
 	"github.com/herald-lb/herald/internal/plan"
 )
 
@@ -82,12 +81,6 @@ func findHomes(d *diagnosis.Diagnosis, assigned []diagnosis.Service) {
 func (s settled) announces(key lb.ServiceKey, a netip.Addr) bool {
 	at := diagnosis.ServiceAddress{Service: key, Address: a}
 	return len(s.advertised[at]) > 0 || s.owners[at].node != ""
-}
-
-// failure returns what the clients of an address suffer that reach it through some nodes.
-func (s settled) failure(svc lb.Service, a netip.Addr, by ...lb.NodeName) (string, outlook.Extent) {
-	f, extent := s.Survey.Foresee(plan.ServiceEndpoints{Service: svc, Endpoints: s.Endpoints[svc.Key]}, a, by)
-	return f.Message, extent
 }
 
 // whyUnannounced returns why no node announces some addresses of a Service.
