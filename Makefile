@@ -198,7 +198,7 @@ check: test ## Run "make test", lint, the long random tests, the race detector, 
 
 .PHONY: check-rest
 check-rest:
-	@tools/steps.sh lint:5:0.5 test-pure:2:2 test-race:8:3 test-tools:4:1 test-website:3:2 test-e2e:5:4
+	@tools/steps.sh lint:5:0.5 test-pure:2:2 test-race:8:3 test-tools:4:1 test-website:3:2 test-e2e:7.5:6.5
 
 .PHONY: test-all
 test-all: ## Run "make check" and all long suites; SUITE=NAME runs only one: fuzz, oldest, newest, or one in e2e/suites.txt (root)
