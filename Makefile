@@ -12,7 +12,10 @@ SHARED_FLAGS := -trimpath -gcflags=all=-dwarf=false
 export GOFLAGS := $(filter-out $(SHARED_FLAGS),$(shell go env GOFLAGS)) $(SHARED_FLAGS)
 # Compiler and linker spend much of their time on collecting garbage. These settings are not
 # exported, because the programs in a lab must run with their own.
-GO := GOGC=800 GOMEMLIMIT=1500MiB go
+FAST_GC := GOGC=800 GOMEMLIMIT=1500MiB
+GO := $(FAST_GC) go
+# Like "go test", but a skipped test fails the run unless e2e/skips.txt has a reason for it.
+GO_TEST := "$(CURDIR)/tools/go-test.sh" -vet=off -timeout 30m
 
 # The version is the image tag in config/default/kustomization.yaml.
 VERSION := $(shell sed -n 's/.*newTag: &version //p' config/default/kustomization.yaml)
@@ -226,7 +229,7 @@ prepare:
 lab-programs:
 	[ "$$(id -u)" != 0 ] || { tools/setup.sh basic && cd e2e && $(GO) run ./cmd/lab-programs; }
 
-# Only root can install packages. Without promtool, the test of the alerts skips itself.
+# Only root can install packages. The test of the alerts needs promtool.
 .PHONY: packages
 packages:
 	[ "$$(id -u)" != 0 ] || tools/setup.sh
@@ -238,7 +241,7 @@ test-unit: ## Run the unit tests of controller, speaker and plugin, with few ran
 # Together, this target and test-race run each unit test in its full form.
 .PHONY: test-pure
 test-pure: ## Run the tests of the pure packages with all random cases, the search, and the prices of the simulator
-	GOGC=400 go test -vet=off -timeout 30m $(PURE)
+	GOGC=400 $(GO_TEST) $(PURE)
 
 .PHONY: test-smoke
 test-smoke: prepare
@@ -246,21 +249,21 @@ test-smoke: prepare
 
 .PHONY: test-race
 test-race: packages
-	CGO_ENABLED=1 $(GO) test -vet=off -race -timeout 30m $$(go list ./... | grep -vxF "$$(go list $(PURE))")
-	cd e2e && CGO_ENABLED=1 $(GO) test -vet=off -race -timeout 30m ./...
+	CGO_ENABLED=1 $(FAST_GC) $(GO_TEST) -race $$(go list ./... | grep -vxF "$$(go list $(PURE))")
+	cd e2e && CGO_ENABLED=1 $(FAST_GC) $(GO_TEST) -race ./...
 
 .PHONY: test-tools
 test-tools:
-	cd tools && $(GO) test -vet=off -timeout 30m $$(go list ./... | grep -v /repocheck)
-	cd tools/helm && $(GO) test -vet=off -timeout 30m ./...
-	cd tools/website && $(GO) test -vet=off -timeout 30m ./...
+	cd tools && $(FAST_GC) $(GO_TEST) $$(go list ./... | grep -v /repocheck)
+	cd tools/helm && $(FAST_GC) $(GO_TEST) ./...
+	cd tools/website && $(FAST_GC) $(GO_TEST) ./...
 
 .PHONY: test-website
 test-website: website ## Test the website and the page of the plugin in Chromium; screenshots are in build/screenshots
 	tools/setup.sh chromium:chromium node:nodejs npm:npm
 	cd tools/website/browser && PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD=1 npm ci --ignore-scripts --no-audit --no-fund --silent
 	cd tools/website/browser && CHROMIUM=$$(command -v chromium) node --test
-	CHROMIUM=$$(command -v chromium) go test -vet=off -count=1 -timeout 30m -run TestPagesInABrowser ./cmd/kubectl-herald
+	CHROMIUM=$$(command -v chromium) $(GO_TEST) -count=1 -run TestPagesInABrowser ./cmd/kubectl-herald
 	@grep -o '10,000 Services: .*' build/screenshots/status.txt
 
 .PHONY: test-e2e

@@ -51,5 +51,5 @@ run() {
 run . 2 "$main"
 run e2e 3 "$together"
 run e2e 1 "$alone"
-go run -C tools ./e2esummary "$root/e2e/skips.txt" "$events"/*.json || failed=1
+go run -C tools ./testsummary "$root/e2e/skips.txt" "$events"/*.json || failed=1
 exit $failed

@@ -17,7 +17,7 @@ const maxAttempts = 3
 // stalled during a failed attempt for at least "explains": the shortest stall that can make the
 // attempt fail although Herald works.
 //
-// The function log gets each repeat. tools/e2esummary finds it by its first word.
+// The function log gets each repeat. tools/testsummary finds it by its first word.
 func Repeat(log func(format string, args ...any), explains time.Duration, attempt func() error) error {
 	return repeat(log, explains, stall.Watch, attempt)
 }

@@ -1,7 +1,7 @@
-// Command e2esummary names what a passing run of the end-to-end tests would hide: repeated attempts
+// Command testsummary names what a passing run of tests would hide: repeated attempts
 // and skipped tests. It fails if a skip has no excuse.
 //
-//	e2esummary SKIPS EVENTS...
+//	testsummary SKIPS EVENTS...
 //
 // SKIPS is e2e/skips.txt. Each file of events has the output of "go test -json".
 package main
@@ -16,7 +16,7 @@ import (
 func main() {
 	log.SetFlags(0)
 	if len(os.Args) < 2 {
-		log.Fatal("usage: e2esummary SKIPS EVENTS...")
+		log.Fatal("usage: testsummary SKIPS EVENTS...")
 	}
 	list, err := os.ReadFile(os.Args[1])
 	if err != nil {
