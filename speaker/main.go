@@ -30,17 +30,26 @@ import (
 )
 
 func main() {
+	if slices.Equal(os.Args[1:], []string{engines.BFDCommand}) {
+		serveBFD()
+		return
+	}
 	if err := run(os.Args[1:]); err != nil {
+		logging.Exit("speaker", err)
+	}
+}
+
+// serveBFD runs the speaker's child process. The container survives its failure, so it leaves no
+// termination message.
+func serveBFD() {
+	if err := bfd.Serve(os.Stdin, os.Stdout); err != nil {
 		fmt.Fprintln(os.Stderr, "speaker:", err)
 		os.Exit(1)
 	}
 }
 
-// run runs the speaker, its child process for BFD, or the program for the address of the API server.
+// run runs the speaker, or the program for the address of the API server.
 func run(args []string) error {
-	if slices.Equal(args, []string{engines.BFDCommand}) {
-		return bfd.Serve(os.Stdin, os.Stdout)
-	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	if len(args) > 0 && args[0] == lb.APIAddressCommand {

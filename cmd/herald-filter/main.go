@@ -6,7 +6,6 @@ package main
 import (
 	"context"
 	"flag"
-	"fmt"
 	"os"
 	"os/signal"
 	"runtime/debug"
@@ -23,8 +22,7 @@ func main() {
 	socket := flag.String("socket", filter.DefaultSocket, "`path` of the Unix socket for the speaker")
 	flag.Parse()
 	if err := run(*socket); err != nil {
-		fmt.Fprintln(os.Stderr, "herald-filter:", err)
-		os.Exit(1)
+		logging.Exit("herald-filter", err)
 	}
 }
 

@@ -269,7 +269,8 @@ func (c Cluster) whyStopped(pod *corev1.Pod, s corev1.ContainerStatus) string {
 	return quote(waiting.Reason, waiting.Message)
 }
 
-// describeExit quotes the last line of the message, which is the end of the container's log.
+// describeExit quotes the last line of the message. That is the program's error, or after a crash
+// the end of its log.
 func describeExit(state string, exit *corev1.ContainerStateTerminated) string {
 	log := strings.TrimSpace(exit.Message)
 	lastLine := log[strings.LastIndex(log, "\n")+1:]

@@ -119,7 +119,7 @@ func whyNotReady(pod corev1.Pod) string {
 	}
 	for _, s := range pod.Status.ContainerStatuses {
 		for _, exit := range []*corev1.ContainerStateTerminated{s.State.Terminated, s.LastTerminationState.Terminated} {
-			if exit != nil { // the message is the end of the log
+			if exit != nil { // the program's error, or after a crash the end of its log
 				message := strings.TrimSpace(exit.Message)
 				return fmt.Sprintf("exit code %d: %s", exit.ExitCode, message[strings.LastIndex(message, "\n")+1:])
 			}

@@ -116,4 +116,12 @@ func TestASpeakerCannotStart(t *testing.T) {
 		return err
 	}))
 	t.Log(u.run("cat ../output"))
+
+	// Among lines of the log, the error would be the last one only by chance.
+	message := u.run("kubectl -n metallb-system get pods -l component=speaker " +
+		"--field-selector spec.nodeName=node2 -o jsonpath={..lastState.terminated.message}")
+	isOneLine := !strings.Contains(strings.TrimSpace(message), "\n")
+	if !isOneLine || !strings.Contains(message, "address already in use") {
+		t.Errorf("the termination message should be the error alone:\n%s", message)
+	}
 }

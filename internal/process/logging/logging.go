@@ -1,5 +1,6 @@
 // Package logging creates the logger of a process. The logger writes JSON lines, including the
-// messages of client-go, controller-runtime and memberlist.
+// messages of client-go, controller-runtime and memberlist. [Exit] reports the error that ends
+// the process.
 package logging
 
 import (
