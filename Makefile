@@ -41,6 +41,8 @@ FUZZTIME ?= 30s
 # Packages without goroutines. The race detector would find nothing in them, and would slow down their many random tests.
 # tools/repocheck restricts their imports, but does not check that they start no goroutines.
 PURE := ./internal/apiaddress ./internal/config ./internal/deadpods ./internal/diagnosis ./internal/diagnosis/doctor ./internal/diagnosis/prediction ./internal/diagnosis/proposal ./internal/diagnosis/reach ./internal/fitness ./internal/ipam ./internal/lb ./internal/l2/conflict ./internal/l2/grading ./internal/l2/holders ./internal/l2/liveness ./internal/l2/ownership ./internal/l2/simulator ./internal/outlook ./internal/plan ./internal/report ./internal/report/event
+# The tests of CRDs and manifests run no goroutine of Herald either.
+WITHOUT_RACE := $(PURE) ./api ./config
 # Kubernetes versions of the lab (e2e/lab/binaries), besides the one that it usually runs.
 OLDEST_KUBERNETES := 1.31
 NEWEST_KUBERNETES := 1.37
@@ -240,8 +242,8 @@ test-unit: ## Run the unit tests of controller, speaker and plugin, with few ran
 
 # Together, this target and test-race run each unit test in its full form.
 .PHONY: test-pure
-test-pure: ## Run the tests of the pure packages with all random cases, the search, and the prices of the simulator
-	GOGC=400 $(GO_TEST) $(PURE)
+test-pure: packages ## Run the tests of the pure packages and manifests with all random cases, the search, and the prices of the simulator
+	GOGC=400 $(GO_TEST) $(WITHOUT_RACE)
 
 .PHONY: test-smoke
 test-smoke: prepare
@@ -249,7 +251,7 @@ test-smoke: prepare
 
 .PHONY: test-race
 test-race: packages
-	CGO_ENABLED=1 $(FAST_GC) $(GO_TEST) -race $$(go list ./... | grep -vxF "$$(go list $(PURE))")
+	CGO_ENABLED=1 $(FAST_GC) $(GO_TEST) -race $$(go list ./... | grep -vxF "$$(go list $(WITHOUT_RACE))")
 	cd e2e && CGO_ENABLED=1 $(FAST_GC) $(GO_TEST) -race ./...
 
 .PHONY: test-tools
