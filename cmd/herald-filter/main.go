@@ -5,6 +5,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"os"
 	"os/signal"
@@ -19,14 +20,22 @@ import (
 )
 
 func main() {
-	socket := flag.String("socket", filter.DefaultSocket, "`path` of the Unix socket for the speaker")
-	flag.Parse()
-	if err := run(*socket); err != nil {
+	err := run(os.Args[1:])
+	if err != nil && !errors.Is(err, flag.ErrHelp) {
 		logging.Exit("herald-filter", err)
 	}
 }
 
-func run(socket string) error {
+func run(args []string) error {
+	flags := flag.NewFlagSet("herald-filter", flag.ContinueOnError)
+	socket := flags.String("socket", filter.DefaultSocket, "`path` of the Unix socket for the speaker")
+	if err := flags.Parse(args); err != nil {
+		return err
+	}
+	return serve(*socket)
+}
+
+func serve(socket string) error {
 	debug.SetGCPercent(25) // with the default, garbage would grow to 4 MB
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
