@@ -39,7 +39,8 @@ func main() {
 	text, unexcused := r.summary(excuses, succeeds)
 	fmt.Print(text)
 	if unexcused > 0 {
-		log.Fatalf("Skipped tests without an excuse in %s: %d", os.Args[1], unexcused)
+		log.Fatalf("Skipped tests for which %s has no reason that holds on this machine: %d",
+			os.Args[1], unexcused)
 	}
 }
 
