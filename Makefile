@@ -16,6 +16,9 @@ FAST_GC := GOGC=800 GOMEMLIMIT=1500MiB
 GO := $(FAST_GC) go
 # Like "go test", but a skipped test fails the run unless e2e/skips.txt has a reason for it.
 GO_TEST := "$(CURDIR)/tools/go-test.sh" -vet=off -timeout 30m
+# The test cache notices no change outside a module, but the tests of e2e and tools read the chart,
+# the manifests and the manual.
+UNCACHED := -count=1
 
 # The version is the image tag in config/default/kustomization.yaml.
 VERSION := $(shell sed -n 's/.*newTag: &version //p' config/default/kustomization.yaml)
@@ -252,13 +255,13 @@ test-smoke: prepare
 .PHONY: test-race
 test-race: packages
 	CGO_ENABLED=1 $(FAST_GC) $(GO_TEST) -race $$(go list ./... | grep -vxF "$$(go list $(WITHOUT_RACE))")
-	cd e2e && CGO_ENABLED=1 $(FAST_GC) $(GO_TEST) -race ./...
+	cd e2e && CGO_ENABLED=1 $(FAST_GC) $(GO_TEST) $(UNCACHED) -race ./...
 
 .PHONY: test-tools
 test-tools:
-	cd tools && $(FAST_GC) $(GO_TEST) $$(go list ./... | grep -v /repocheck)
-	cd tools/helm && $(FAST_GC) $(GO_TEST) ./...
-	cd tools/website && $(FAST_GC) $(GO_TEST) ./...
+	cd tools && $(FAST_GC) $(GO_TEST) $(UNCACHED) $$(go list ./... | grep -v /repocheck)
+	cd tools/helm && $(FAST_GC) $(GO_TEST) $(UNCACHED) ./...
+	cd tools/website && $(FAST_GC) $(GO_TEST) $(UNCACHED) ./...
 
 .PHONY: test-website
 test-website: website ## Test the website and the page of the plugin in Chromium; screenshots are in build/screenshots
@@ -357,10 +360,9 @@ format: ## Format the Go code with gofumpt
 lint-go:
 	tools/lint.sh run
 
-# -count=1 disables the test cache, which does not notice changes outside the module tools.
 .PHONY: lint-repository
 lint-repository:
-	cd tools && go test -count=1 ./repocheck
+	cd tools && go test $(UNCACHED) ./repocheck
 
 .PHONY: lint-generated
 lint-generated:
