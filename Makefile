@@ -206,7 +206,13 @@ check: test ## Run "make test", lint, the long random tests, the race detector, 
 
 .PHONY: check-rest
 check-rest:
-	@tools/steps.sh lint:5:0.5 test-pure:2:2 test-race:8:3 test-tools:4:1 test-website:3:2 test-e2e:7.5:6.5
+	@tools/steps.sh lint:7:0.5 test-pure-tools:3:2.5 test-race:12:3 test-website:3:2 test-e2e:7.5:6.5
+
+# The tests of the tools use only one core. Both targets need gotestsum, so it is built first.
+.PHONY: test-pure-tools
+test-pure-tools:
+	@tools/tool.sh gotestsum >/dev/null
+	@$(MAKE) -j2 --output-sync=target test-pure test-tools
 
 .PHONY: test-all
 test-all: ## Run "make check" and all long suites; SUITE=NAME runs only one: fuzz, oldest, newest, or one in e2e/suites.txt (root)
