@@ -172,9 +172,7 @@ func openThrough(ctx context.Context, t *testing.T, r bgpRouter, address netip.A
 	t.Helper()
 	far := map[lab.Host]lab.Host{lab.Router: lab.Far, lab.Router2: lab.Far2}[r.Host()]
 	awaitKernel(ctx, t, r.Host(), address, cluster.NodeNames())
-	for _, node := range cluster.NodeNames() { // kube-proxy may not know the Service yet
-		awaitAnswers(ctx, t, node, address, 1)
-	}
+	awaitProxies(ctx, t, address)
 	open := must.Get(herald.OpenConnections(ctx, cluster, far, []netip.Addr{address}, 30))(t)
 	t.Cleanup(func() { open.Stop() })
 	return open

@@ -416,6 +416,24 @@ func readStatuses[S any](ctx context.Context, kind string) (all []S, err error) 
 	return all, nil
 }
 
+// awaitProxies waits until kube-proxy on each node forwards an address. An answer alone does not
+// show that: a node without the rule sends its request to the router, and so to another node.
+func awaitProxies(ctx context.Context, t *testing.T, address netip.Addr) {
+	t.Helper()
+	family := "ip"
+	if address.Is6() {
+		family = "ip6"
+	}
+	getRule := fmt.Sprintf("get element %s kube-proxy service-ips { %s . tcp . 80 }", family, address)
+	for _, node := range cluster.NodeNames() {
+		await(ctx, t, fmt.Sprintf("the rule for %s on %s", address, node), func(ctx context.Context) error {
+			_, err := cluster.Exec(ctx, node, "nft", getRule)
+			return err
+		})
+		awaitAnswers(ctx, t, node, address, 1)
+	}
+}
+
 // awaitAnswers waits until a host has received answers from the given number of different nodes.
 func awaitAnswers(ctx context.Context, t *testing.T, from lab.Host, address netip.Addr, nodes int) {
 	t.Helper()

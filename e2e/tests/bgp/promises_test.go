@@ -220,9 +220,7 @@ func newScene(t *testing.T, layout string, bfd bool) *scene {
 	s.addresses = service(ctx, t, "promises", withNewAddresses, selecting("promises"))
 	s.awaitNextHops(allNodes)
 	for _, address := range s.addresses {
-		for _, node := range allNodes { // kube-proxy may not know the Service yet
-			awaitAnswers(ctx, t, node, address, 1)
-		}
+		awaitProxies(ctx, t, address)
 	}
 	return s
 }

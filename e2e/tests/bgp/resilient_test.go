@@ -30,9 +30,7 @@ func TestConnectionsStayOpenWithResilientHashing(t *testing.T) {
 	addresses := service(ctx, t, "resilient", func(svc *corev1.Service) { svc.Spec.Selector["test"] = "resilient" })
 	for _, address := range addresses {
 		awaitKernel(ctx, t, lab.Router, address, cluster.NodeNames())
-		for _, node := range cluster.NodeNames() { // kube-proxy may not know the Service yet
-			awaitAnswers(ctx, t, node, address, 1)
-		}
+		awaitProxies(ctx, t, address)
 	}
 	groups, err := frr.StartResilient(ctx, addresses, true)
 	must.Succeed(t, err)
