@@ -4,7 +4,6 @@ package gitops
 
 import (
 	"context"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -88,12 +87,9 @@ func TestImitatedFluxFromValuesToObjects(t *testing.T) {
 	f.awaitServed(ctx)
 	checkPlanOfValues(ctx, f)
 
-	label := regexp.MustCompile("remove the label `(.*?)`").FindStringSubmatch(readPage(t, gitOpsPage))
-	if label == nil {
-		t.Fatalf("%s does not say how values become objects", gitOpsPage)
-	}
+	label := advice(t, gitOpsPage, "remove the label `(.*?)`")[0]
 	change := func() {
-		f.kubectl(ctx, "label", "--namespace", herald.Namespace, "ipaddresspools,l2advertisements", "--all", label[1]+"-")
+		f.kubectl(ctx, "label", "--namespace", herald.Namespace, "ipaddresspools,l2advertisements", "--all", label+"-")
 		f.reconcile(ctx, release)
 		must.Succeed(t, f.Apply(ctx, firstPool(t)))
 	}
@@ -128,11 +124,9 @@ func TestImitatedFluxSwapsTheChartOfTheStandIn(t *testing.T) {
 	f.serveWithStandIn(ctx)
 
 	f.repository.putChart(goodImages)
-	advice := regexp.MustCompile("set `(name: \\w+)` in `(\\S+)`")
-	if found := advice.FindStringSubmatch(readPage(t, migratePage)); found != nil {
-		line, file := found[1], found[2]
-		f.repository.write(file, replace(t, f.repository.read(file), "name: herald", line))
-	}
+	found := advice(t, migratePage, "set `(name: \\w+)` in `(\\S+)`")
+	line, file := found[0], found[1]
+	f.repository.write(file, replace(t, f.repository.read(file), "name: herald", line))
 	_, ofManual := releaseExample(t)
 	release.Chart = ofManual.Chart
 	f.keepsServing(ctx, func() {

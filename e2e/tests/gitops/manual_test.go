@@ -24,6 +24,17 @@ func readPage(t *testing.T, page string) string {
 	return string(must.Get(os.ReadFile(root + "/website/content/docs/" + page))(t))
 }
 
+// advice returns the groups of a pattern in the prose of a page, wherever its lines break.
+func advice(t *testing.T, page, pattern string) []string {
+	t.Helper()
+	prose := strings.Join(strings.Fields(readPage(t, page)), " ")
+	found := regexp.MustCompile(pattern).FindStringSubmatch(prose)
+	if found == nil {
+		t.Fatalf("%s has no match for %q", page, pattern)
+	}
+	return found[1:]
+}
+
 // example returns the first block of YAML on a page that contains a text.
 func example(t *testing.T, page, text string) string {
 	t.Helper()
@@ -47,12 +58,8 @@ func manifestApplications(t *testing.T) string {
 // chartApplications returns them with the line that the page adds for the chart.
 func chartApplications(t *testing.T) string {
 	t.Helper()
-	advice := regexp.MustCompile("For the chart, add `(.*?)` to the first `source`")
-	line := advice.FindStringSubmatch(readPage(t, gitOpsPage))
-	if line == nil {
-		t.Fatalf("%s does not say how Argo CD installs the chart", gitOpsPage)
-	}
-	return replace(t, manifestApplications(t), "  source:\n", "  source:\n    "+line[1]+"\n")
+	line := advice(t, gitOpsPage, "For the chart, add `([^`]*)` to the first `source`")[0]
+	return replace(t, manifestApplications(t), "  source:\n", "  source:\n    "+line+"\n")
 }
 
 // replace replaces the first occurrence of a part, which must exist.

@@ -56,7 +56,7 @@ func TestBGPExampleOfTheREADMEServesAClient(t *testing.T) {
 	applyForTest(ctx, t, findInREADME(t, "(?s)```yaml\n(.*?)```"))
 	const service = `{apiVersion: v1, kind: Service, metadata: {name: routed, annotations: {%s}},
   spec: {type: LoadBalancer, selector: {app: web}, ports: [{port: 80}]}}`
-	applyForTest(ctx, t, fmt.Sprintf(service, findInREADME(t, "annotation `(.*?)`")))
+	applyForTest(ctx, t, fmt.Sprintf(service, findInREADME(t, "annotation\\s`(.*?)`")))
 
 	address := must.Get(herald.AwaitAddresses(ctx, cluster, "default", "routed", 1))(t)[0]
 	if !netip.MustParsePrefix("198.51.100.0/24").Contains(address) {
