@@ -31,12 +31,14 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/util/connrotation"
 
 	"github.com/herald-lb/herald/e2e/lab/binaries"
+	"github.com/herald-lb/herald/e2e/lab/uml"
 )
 
 // Options configure a lab. The zero value is the default lab.
@@ -516,13 +518,21 @@ func (l *Lab) command(ctx context.Context, host Host, args ...string) *exec.Cmd 
 // Exec runs a command on a host and returns its output. An error contains what the command wrote to
 // stderr.
 func (l *Lab) Exec(ctx context.Context, host Host, args ...string) (string, error) {
+	if l.isGuest(host) {
+		var cancel context.CancelFunc
+		ctx, cancel = uml.LimitCommand(ctx)
+		defer cancel()
+	}
 	command, err := l.Command(ctx, host, args...)
 	if err != nil {
 		return "", err
 	}
+	// The end of ctx kills nsenter, but its child lives on and keeps the pipes open.
+	command.WaitDelay = 5 * time.Second
 	output, err := command.Output()
 	if failed := new(exec.ExitError); errors.As(err, &failed) {
 		err = fmt.Errorf("%s: %s: %w: %s", host, strings.Join(args, " "), err, strings.TrimSpace(string(failed.Stderr)))
+		err = errors.Join(err, context.Cause(ctx))
 	}
 	return string(output), err
 }

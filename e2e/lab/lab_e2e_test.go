@@ -121,6 +121,14 @@ func TestLab(t *testing.T) {
 			t.Errorf("got %v", err)
 		}
 	})
+	t.Run("a command that hangs returns when its context ends", func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		_, err := l.Exec(ctx, "node1", "sh", "-c", "sleep 60; echo awake >&2")
+		if !errors.Is(err, context.DeadlineExceeded) || strings.Contains(err.Error(), ": awake") {
+			t.Errorf("got %v, want a timeout before the command's end", err)
+		}
+	})
 	t.Run("the error for an unknown host lists the known hosts", func(t *testing.T) {
 		for _, err := range []error{l.Kill(t.Context(), "node9"), l.PowerOn(t.Context(), "client"), l.CableOut(t.Context(), "unknown")} {
 			if err == nil || !strings.Contains(err.Error(), "it has") {

@@ -17,6 +17,12 @@ const (
 var ErrFrozen = errors.New("the guest has frozen: User-Mode Linux has not answered for " +
 	frozenTime.String() + "; see \"Bonds, VLANs and VRFs\" in e2e/README.md")
 
+// LimitCommand returns the context of a command in a guest, which ends with the cause ErrFrozen. A
+// single process can freeze while the guest still answers [Watch].
+func LimitCommand(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeoutCause(ctx, frozenTime, ErrFrozen)
+}
+
 // Watch returns ErrFrozen when a guest has stopped answering, or nil when ctx ends.
 func Watch(ctx context.Context, answers func(context.Context) bool) error {
 	for answered := time.Now(); time.Since(answered) < frozenTime; {
