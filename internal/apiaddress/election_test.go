@@ -83,6 +83,9 @@ func TestTerms(t *testing.T) {
 	lost[0].SpeakerUp = false
 	rival := Members(participants(State{Owns: true, Term: 4}))
 	follower := Members(participants(State{Term: 4}))
+	accepting := Members(participants(State{Term: 4, Accepts: true}))
+	termless := Members(participants(State{Owns: true}))
+	twoOwners := Members(participants(State{Owns: true}, State{Owns: true, Term: 4}))
 	for name, test := range map[string]struct {
 		before          State
 		wins, connected bool
@@ -93,7 +96,11 @@ func TestTerms(t *testing.T) {
 		"a takeover by a node that is cut off": {State{Term: 1}, true, false, lost, State{Owns: true}},
 		"that node hears the network again":    {State{Owns: true}, true, true, lost, State{Owns: true}},
 		"that node meets the owner":            {State{Owns: true}, true, true, rival, State{Owns: true}},
-		"the others accept that node":          {State{Owns: true}, true, true, follower, State{Owns: true, Term: 5}},
+		"that node meets a follower first":     {State{Owns: true}, true, true, follower, State{Owns: true}},
+		"a follower hears both owners":         {State{}, false, true, twoOwners, State{}},
+		"a follower hears only that node":      {State{}, false, true, termless, State{Accepts: true}},
+		"a follower hears no owner":            {State{Accepts: true}, false, true, lost, State{}},
+		"the others accept that node":          {State{Owns: true}, true, true, accepting, State{Owns: true, Term: 5}},
 		"the owner stays":                      {State{Owns: true, Term: 5}, true, true, follower, State{Owns: true, Term: 5}},
 		"the owner loses":                      {State{Owns: true, Term: 3}, false, true, rival, State{Term: 3}},
 	} {

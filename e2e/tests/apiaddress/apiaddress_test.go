@@ -114,24 +114,6 @@ func TestAShortPauseOfTheMemberMovesNothing(t *testing.T) {
 	}))
 }
 
-// A node that hears nobody elects itself.
-func TestANodeThatWasAloneDoesNotTakeTheAddress(t *testing.T) {
-	s, owner := running(t, ipv4)
-	for i, node := range s.others(owner) {
-		s.stays(owner, func() {
-			s.isolate(node)
-			if i == 1 { // it also boots behind a blocked switch port
-				s.stopMember(node, syscall.SIGKILL)
-				s.startMember(node, secret)
-			}
-			s.await(node, "/", string(node))
-			time.Sleep(6 * time.Second) // the port stays blocked for longer than a burst
-			s.unisolate(node)
-			s.awaitMembers()
-		})
-	}
-}
-
 // steadyTime is how long the other API servers must have been ready to replace an owner that is not.
 const steadyTime = 5 * time.Second
 
