@@ -48,8 +48,9 @@ type State struct {
 	// highest Term has taken over last.
 	Owns bool   `json:"owns,omitempty"`
 	Term uint32 `json:"term,omitempty"`
-	// Accepts means that the member follows an owner without a Term, and hears none with a Term.
-	Accepts bool `json:"accepts,omitempty"`
+	// HearsTerm means that the member hears an owner with a Term. Members of earlier releases never
+	// say so.
+	HearsTerm bool `json:"hearsTerm,omitempty"`
 	// Permit comes from the [Watch] of the member. No other member uses it.
 	Permit Permit `json:"permit,omitempty"`
 }
@@ -172,12 +173,13 @@ func only(all []Member, wanted func(Member) bool) []Member {
 //
 // A node that is cut off elects itself if no machine answers for the address, because it cannot
 // know that it is not the last one. It gets no term, so it loses the address when it returns. An
-// owner without a term gets one as soon as another member says that it accepts it. To hear no
-// rival is not enough, because a node that returns meets the members one by one.
+// owner without a term gets one as soon as it meets members that know no rival. To hear none itself
+// is not enough, because a node that returns meets the members one by one.
 func (s State) Elected(wins, connected bool, others []Member) State {
 	heard := only(others, func(m Member) bool { return m.SpeakerUp })
-	hasFollower := slices.ContainsFunc(heard, func(m Member) bool { return m.Accepts })
-	accepted := hasFollower && !hasOwner(heard)
+	hasFollower := slices.ContainsFunc(heard, func(m Member) bool { return m.Health > Leaving })
+	hasRival := slices.ContainsFunc(heard, func(m Member) bool { return m.Owns || m.HearsTerm })
+	accepted := hasFollower && !hasRival
 	next := s.Term
 	for _, m := range others {
 		next = max(next, m.Term)
@@ -191,7 +193,6 @@ func (s State) Elected(wins, connected bool, others []Member) State {
 		s.Term = 0
 	}
 	s.Owns = wins
-	ownerHasTerm := slices.ContainsFunc(heard, func(m Member) bool { return m.Owns && m.Term > 0 })
-	s.Accepts = !wins && hasOwner(heard) && !ownerHasTerm
+	s.HearsTerm = slices.ContainsFunc(heard, func(m Member) bool { return m.Owns && m.Term > 0 })
 	return s
 }

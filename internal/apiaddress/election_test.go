@@ -82,8 +82,9 @@ func TestTerms(t *testing.T) {
 	lost := Members(participants(State{Owns: true, Term: 4}))
 	lost[0].SpeakerUp = false
 	rival := Members(participants(State{Owns: true, Term: 4}))
-	follower := Members(participants(State{Term: 4}))
-	accepting := Members(participants(State{Term: 4, Accepts: true}))
+	follower := Members(participants(State{Health: Ready, Term: 4, HearsTerm: true}))
+	accepting := Members(participants(State{Health: Ready, Term: 4}))
+	unknown := Members([]ownership.Participant{{Name: "a", SpeakerUp: true}})
 	termless := Members(participants(State{Owns: true}))
 	twoOwners := Members(participants(State{Owns: true}, State{Owns: true, Term: 4}))
 	for name, test := range map[string]struct {
@@ -95,14 +96,15 @@ func TestTerms(t *testing.T) {
 		"a takeover":                           {State{Term: 1}, true, true, lost, State{Owns: true, Term: 5}},
 		"a takeover by a node that is cut off": {State{Term: 1}, true, false, lost, State{Owns: true}},
 		"that node hears the network again":    {State{Owns: true}, true, true, lost, State{Owns: true}},
-		"that node meets the owner":            {State{Owns: true}, true, true, rival, State{Owns: true}},
+		"that node meets the owner":            {State{Owns: true}, true, true, rival, State{Owns: true, HearsTerm: true}},
+		"that node awaits a member's state":    {State{Owns: true}, true, true, unknown, State{Owns: true}},
 		"that node meets a follower first":     {State{Owns: true}, true, true, follower, State{Owns: true}},
-		"a follower hears both owners":         {State{}, false, true, twoOwners, State{}},
-		"a follower hears only that node":      {State{}, false, true, termless, State{Accepts: true}},
-		"a follower hears no owner":            {State{Accepts: true}, false, true, lost, State{}},
+		"a follower hears both owners":         {State{}, false, true, twoOwners, State{HearsTerm: true}},
+		"a follower hears only that node":      {State{}, false, true, termless, State{}},
+		"a follower hears no owner":            {State{HearsTerm: true}, false, true, lost, State{}},
 		"the others accept that node":          {State{Owns: true}, true, true, accepting, State{Owns: true, Term: 5}},
 		"the owner stays":                      {State{Owns: true, Term: 5}, true, true, follower, State{Owns: true, Term: 5}},
-		"the owner loses":                      {State{Owns: true, Term: 3}, false, true, rival, State{Term: 3}},
+		"the owner loses":                      {State{Owns: true, Term: 3}, false, true, rival, State{Term: 3, HearsTerm: true}},
 	} {
 		if got := test.before.Elected(test.wins, test.connected, test.others); got != test.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, test.want)

@@ -104,12 +104,15 @@ func (s *site) startAPIServer(node lab.Host) {
 
 const secret = "the secret that all nodes of the cluster have"
 
-// startMember runs the two containers of the manifest, with their capabilities.
-func (s *site) startMember(node lab.Host, secret string) {
+func (s *site) startMember(node lab.Host, secret string) { s.startMemberOf(root, node, secret) }
+
+// startMemberOf runs the two containers of the manifest, with their capabilities, and with the
+// program that was built in a source tree.
+func (s *site) startMemberOf(tree string, node lab.Host, secret string) {
 	dir := s.HostDir(node)
 	must.Succeed(s.t, os.MkdirAll(dir, 0o755))
 	must.Succeed(s.t, os.WriteFile(dir+"/secret", []byte(secret), 0o600))
-	program := []string{must.Get(filepath.Abs(root + "/build/bin/speaker"))(s.t), "api-server-address", "--address", s.address.String(), "--key-file", dir + "/key"}
+	program := []string{must.Get(filepath.Abs(tree + "/build/bin/speaker"))(s.t), "api-server-address", "--address", s.address.String(), "--key-file", dir + "/key"}
 	s.run(node, append(program, "--derive-key-from", dir+"/secret")...)
 	must.Succeed(s.t, s.Start(s.ctx, node, "member", slices.Concat(
 		[]string{"sh", "-c", `echo $$ >"$0"; exec setpriv --bounding-set=-all,+net_admin,+net_raw "$@"`, dir + "/pid"}, program, []string{"--node-name", string(node), "--extra-ports", "80"})...))
