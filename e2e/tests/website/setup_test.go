@@ -100,6 +100,11 @@ func addNetworks(ctx context.Context, l *lab.Lab) error {
 	if err != nil {
 		return err
 	}
+	// A static route imitates a network plugin that advertises a pool.
+	_, err = l.Exec(ctx, lab.Router, "ip", "route", "add", "192.0.2.0/24", "via", "192.168.10.11")
+	if err != nil {
+		return err
+	}
 	_, err = l.Exec(ctx, lab.Client, "kubectl", "label", "node", "node1", "network=dmz")
 	return err
 }
