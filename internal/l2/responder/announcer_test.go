@@ -66,6 +66,13 @@ func (w *world) set(links []lb.Link, announcements ...lb.Announcement) {
 	synctest.Wait()
 }
 
+// sleep also waits for the timers that fire at the last instant. After time.Sleep alone, their
+// goroutines would race with the next statements of the test.
+func sleep(d time.Duration) {
+	time.Sleep(d)
+	synctest.Wait()
+}
+
 func device(name string, index int) lb.Link {
 	return lb.Link{
 		Name: name, Index: index, MAC: net.HardwareAddr{2, 0, 0, 0, 0, byte(index)}, ARP: true, NDP: true,
@@ -93,7 +100,7 @@ func TestBurst(t *testing.T) {
 		if len(got) != 3 {
 			t.Errorf("%d frames at once, want 3", len(got))
 		}
-		time.Sleep(time.Hour)
+		sleep(time.Hour)
 		var want []string
 		for _, at := range []string{"0s", "100ms", "1.1s", "2.2s", "3.5s", "5s"} {
 			want = append(want,
@@ -122,12 +129,12 @@ func TestGainedIsCalledOnceAfterTheFirstFrame(t *testing.T) {
 		ended := make(chan error, 1)
 		go func() { ended <- a.Start(ctx) }()
 		a.Set([]lb.Link{device("eth0", 1)}, []lb.Announcement{announcement("192.0.2.1"), announcement("2001:db8::1")})
-		time.Sleep(time.Hour)
+		sleep(time.Hour)
 		a.Set([]lb.Link{device("eth0", 1), device("eth1", 2)}, []lb.Announcement{announcement("192.0.2.1")})
-		time.Sleep(time.Hour)
+		sleep(time.Hour)
 		a.Set([]lb.Link{device("eth0", 1)}, nil)
 		a.Set([]lb.Link{device("eth0", 1)}, []lb.Announcement{announcement("192.0.2.1")})
-		time.Sleep(time.Hour)
+		sleep(time.Hour)
 		cancel()
 		if err := <-ended; err != nil {
 			t.Error(err)
@@ -162,10 +169,10 @@ func TestNoGratuitousFramesWithoutAGain(t *testing.T) {
 			inWorld(t, 0, func(t *testing.T, w *world) {
 				links := []lb.Link{device("eth0", 1), device("eth1", 2)}
 				w.set(links, announcement("192.0.2.1"), announcement("2001:db8::1"))
-				time.Sleep(time.Minute)
+				sleep(time.Minute)
 				w.take(&w.sent)
 				change(w, links)
-				time.Sleep(time.Minute)
+				sleep(time.Minute)
 				expect(t, w.take(&w.sent))
 			})
 		})
@@ -209,7 +216,7 @@ func TestBurstOnlyForWhatIsGained(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, 0, func(t *testing.T, w *world) {
 				w.set(tt.before, tt.was...)
-				time.Sleep(time.Minute)
+				sleep(time.Minute)
 				w.take(&w.sent)
 				w.set(tt.after, tt.is...)
 				var got []string
@@ -228,13 +235,13 @@ func TestBurstStopsWhenTheAddressIsWithdrawn(t *testing.T) {
 	inWorld(t, 0, func(t *testing.T, w *world) {
 		links := []lb.Link{device("eth0", 1)}
 		w.set(links, announcement("2001:db8::1"))
-		time.Sleep(time.Second)
+		sleep(time.Second)
 		w.take(&w.sent)
 		w.set(links)
-		time.Sleep(time.Second)
+		sleep(time.Second)
 		expect(t, w.take(&w.sent))
 		w.set(links, announcement("2001:db8::1")) // a new burst; the old one does not continue
-		time.Sleep(2 * time.Second)
+		sleep(2 * time.Second)
 		expect(t, w.take(&w.sent),
 			"2s NDP eth0: advertise 2001:db8::1 to ff02::1",
 			"2.1s NDP eth0: advertise 2001:db8::1 to ff02::1",
@@ -258,9 +265,9 @@ func TestFirstRoundOfAThousandAddressesHasNoDelay(t *testing.T) {
 func TestRefresh(t *testing.T) {
 	inWorld(t, time.Minute, func(t *testing.T, w *world) {
 		w.set([]lb.Link{device("eth0", 1)}, announcement("192.0.2.1"), announcement("192.0.2.2"), announcement("2001:db8::1"))
-		time.Sleep(time.Minute)
+		sleep(time.Minute)
 		w.take(&w.sent)
-		time.Sleep(time.Hour)
+		sleep(time.Hour)
 		counts := map[string]int{}
 		for _, line := range w.take(&w.sent) {
 			_, frame, _ := strings.Cut(line, ": ")
@@ -283,7 +290,7 @@ func TestAnEmptyFilterIsSetOnce(t *testing.T) {
 	inWorld(t, time.Minute, func(t *testing.T, w *world) {
 		w.set([]lb.Link{device("eth0", 1)}, announcement("192.0.2.1"))
 		w.set([]lb.Link{device("eth0", 1)}, announcement("192.0.2.2"))
-		time.Sleep(time.Hour)
+		sleep(time.Hour)
 		conn := w.conn("NDP eth0")
 		conn.segment.mu.Lock()
 		defer conn.segment.mu.Unlock()
@@ -316,12 +323,12 @@ func TestJoiningAGroupIsRetried(t *testing.T) {
 	inWorld(t, 0, func(t *testing.T, w *world) {
 		w.refuse["ff02::1:ff00:1"] = errors.New("no buffer space available")
 		w.set([]lb.Link{device("eth0", 1)}, announcement("2001:db8::1"))
-		time.Sleep(time.Minute)
+		sleep(time.Minute)
 		w.mu.Lock()
 		delete(w.refuse, "ff02::1:ff00:1")
 		w.mu.Unlock()
 		w.take(&w.groups)
-		time.Sleep(time.Minute)
+		sleep(time.Minute)
 		if got := len(w.take(&w.groups)); got != 1 {
 			t.Errorf("%d attempts after the error has gone, want 1", got)
 		}
@@ -335,7 +342,7 @@ func TestRequestsAreAnsweredAndCounted(t *testing.T) {
 	inWorld(t, 0, func(t *testing.T, w *world) {
 		eth0 := device("eth0", 1)
 		w.set([]lb.Link{eth0}, announcement(vip4.String()), announcement(vip6.String()))
-		time.Sleep(time.Minute)
+		sleep(time.Minute)
 		w.take(&w.sent)
 		w.conn("ARP eth0").frames <- requestFrame(t, broadcast, client4, vip4)
 		w.conn("ARP eth0").frames <- requestFrame(t, broadcast, client4, foreign4)
@@ -380,11 +387,11 @@ func TestThePreviousOwnerAnswersOnlyUnicastRequests(t *testing.T) {
 		}
 		eth0 := device("eth0", 1)
 		w.set([]lb.Link{eth0}, as(lb.Owner)...)
-		time.Sleep(time.Minute)
+		sleep(time.Minute)
 		w.take(&w.sent)
 		w.take(&w.groups)
 		w.set([]lb.Link{eth0}, as(lb.PreviousOwner)...)
-		time.Sleep(time.Hour)
+		sleep(time.Hour)
 		w.conn("ARP eth0").frames <- requestFrame(t, broadcast, client4, vip4)
 		w.conn("NDP eth0").frames <- solicitFrame(t, vip6)
 		synctest.Wait()
@@ -416,13 +423,13 @@ func TestGratuitousFramesByRole(t *testing.T) {
 			inWorld(t, time.Minute, func(t *testing.T, w *world) {
 				links := []lb.Link{device("eth0", 1)}
 				w.set(links, lb.Announcement{Address: vip4, Role: tc.before})
-				time.Sleep(time.Minute)
+				sleep(time.Minute)
 				w.take(&w.sent)
 				w.set(links, lb.Announcement{Address: vip4, Role: tc.after})
 				if got := w.take(&w.sent); len(got) > 0 != tc.want {
 					t.Errorf("sent at once: %v", got)
 				}
-				time.Sleep(time.Hour)
+				sleep(time.Hour)
 				if got := w.take(&w.sent); len(got) > 0 != tc.want {
 					t.Errorf("sent in the next hour: %d frames", len(got))
 				}
@@ -450,10 +457,10 @@ func TestOpeningASocketIsRetried(t *testing.T) {
 	inWorld(t, 0, func(t *testing.T, w *world) {
 		w.refuse["ARP eth0"] = errors.New("operation not permitted")
 		w.set([]lb.Link{device("eth0", 1)}, announcement("192.0.2.1"))
-		time.Sleep(time.Second)
+		sleep(time.Second)
 		expect(t, slices.DeleteFunc(w.take(&w.opened), func(s string) bool { return strings.Contains(s, "NDP") }),
 			"0s ARP eth0", "100ms ARP eth0", "300ms ARP eth0", "700ms ARP eth0")
-		time.Sleep(time.Hour)
+		sleep(time.Hour)
 		if got := len(w.take(&w.opened)); got < 120 || got > 130 {
 			t.Errorf("%d attempts in an hour, want one every 30 s", got)
 		}
@@ -463,7 +470,7 @@ func TestOpeningASocketIsRetried(t *testing.T) {
 		w.mu.Lock()
 		delete(w.refuse, "ARP eth0")
 		w.mu.Unlock()
-		time.Sleep(time.Minute)
+		sleep(time.Minute)
 		if got := len(w.take(&w.sent)); got != 2*len(rounds) {
 			t.Errorf("%d frames after the socket was opened, want a burst of %d", got, 2*len(rounds))
 		}
@@ -473,11 +480,11 @@ func TestOpeningASocketIsRetried(t *testing.T) {
 func TestAFailedSocketIsOpenedAgain(t *testing.T) {
 	inWorld(t, 0, func(t *testing.T, w *world) {
 		w.set([]lb.Link{device("eth0", 1)}, announcement("2001:db8::1"))
-		time.Sleep(time.Minute)
+		sleep(time.Minute)
 		w.take(&w.sent)
 		w.take(&w.groups)
 		close(w.conn("NDP eth0").broken) // simulates a link that was down for a moment
-		time.Sleep(time.Second)
+		sleep(time.Second)
 		expect(t, w.take(&w.groups), "1m0.1s NDP eth0: join ff02::1:ff00:1")
 		expect(t, w.take(&w.sent),
 			"1m0.1s NDP eth0: advertise 2001:db8::1 to ff02::1",
@@ -512,7 +519,7 @@ func TestALinkWithoutASocketIsNotUsable(t *testing.T) {
 		if got := w.Silent(); !slices.Equal(got, []string{"no ARP"}) {
 			t.Errorf("errors %q before the retry to open the NDP socket, want only the ARP error", got)
 		}
-		time.Sleep(time.Second)
+		sleep(time.Second)
 		if got := w.Silent(); !slices.Equal(got, []string{"no ARP", "no NDP"}) {
 			t.Errorf("errors %q", got)
 		}
@@ -521,7 +528,7 @@ func TestALinkWithoutASocketIsNotUsable(t *testing.T) {
 		}
 		refuse("ARP eth0", nil)
 		refuse("NDP eth0", nil)
-		time.Sleep(time.Minute)
+		sleep(time.Minute)
 		if got, want := usable(), "eth0 ARP:true NDP:true \neth1 ARP:true NDP:true \n"; got != want {
 			t.Errorf("after eth0 works again:\n%swant:\n%s", got, want)
 		}
@@ -535,7 +542,7 @@ func TestSendErrorsAreCountedAndLoggedOnce(t *testing.T) {
 		w.conns["ARP eth0"].fails = true
 		w.mu.Unlock()
 		w.set([]lb.Link{device("eth0", 1)}, announcement("192.0.2.1"))
-		time.Sleep(time.Minute)
+		sleep(time.Minute)
 		got := w.Stats()
 		if n := got.Addresses[0].Gratuitous; n != 0 {
 			t.Errorf("%d gratuitous frames counted, want none", n)
@@ -569,7 +576,7 @@ func TestAQuietAnnouncerOnlyAnswers(t *testing.T) {
 		w.set([]lb.Link{device("eth0", 1)}, announcement(vip4.String()))
 		w.take(&w.sent)
 		w.Quiet()
-		time.Sleep(time.Hour)
+		sleep(time.Hour)
 		expect(t, w.take(&w.sent))
 		w.conn("ARP eth0").frames <- requestFrame(t, broadcast, client4, vip4)
 		synctest.Wait()
@@ -598,11 +605,11 @@ func TestClaimsOfOtherHostsAreNoticed(t *testing.T) {
 func TestRefreshSendsOneFrameForEachDelayAndOwnedAddress(t *testing.T) {
 	inWorld(t, 0, func(t *testing.T, w *world) {
 		w.set([]lb.Link{device("eth0", 1)}, announcement("192.0.2.1"), lb.Announcement{Address: netip.MustParseAddr("192.0.2.2"), Role: lb.QuietOwner})
-		time.Sleep(time.Minute)
+		sleep(time.Minute)
 		w.take(&w.sent)
 		w.Refresh(time.Second, 3*time.Second)
 		for i, want := range []int{0, 1, 0, 1, 0} {
-			time.Sleep(900 * time.Millisecond)
+			sleep(900 * time.Millisecond)
 			if got := w.take(&w.sent); len(got) != want {
 				t.Errorf("period %d: sent %q, want %d frames", i, got, want)
 			}

@@ -100,11 +100,11 @@ func TestAtRestAThousandAddressesLeaveRoomAndAllGetTheirTurn(t *testing.T) {
 		}
 		p.set(oneLink, all...)
 		p.lookout.Listen(&lb.Listening{Addresses: addresses})
-		time.Sleep(10 * time.Second)
+		sleep(10 * time.Second)
 		p.take(&p.sent)
 		for range 10 {
 			p.lookout.Sweep(queriesFor(addresses...))
-			time.Sleep(2 * time.Minute)
+			sleep(2 * time.Minute)
 		}
 		sent := p.take(&p.sent)
 		if got := peak(t, sent); got > 4 {
@@ -128,20 +128,20 @@ func TestANodeProbesAndAnnouncesOneServiceWithinTheBudget(t *testing.T) {
 		for start := range 12 {
 			onPort(t, 0, func(t *testing.T, p *port) {
 				p.set(oneLink, many(others)...)
-				time.Sleep(20 * time.Second)
+				sleep(20 * time.Second)
 				p.take(&p.sent)
-				time.Sleep(2*time.Second + time.Duration(start)*100*time.Millisecond)
+				sleep(2*time.Second + time.Duration(start)*100*time.Millisecond)
 				for range 3 {
 					if !p.ask(lb.Prompt, vip4, vip6) {
 						t.Error("a probe has to wait")
 					}
-					time.Sleep(55 * time.Millisecond)
+					sleep(55 * time.Millisecond)
 				}
 				p.set(oneLink, append(many(others), announcement(vip4.String()), announcement(vip6.String()))...)
 				if got := p.Stats().Addresses[others].Gratuitous; others == 0 && got == 0 {
 					t.Error("the first gratuitous frame has to wait")
 				}
-				time.Sleep(6 * time.Second)
+				sleep(6 * time.Second)
 				sent := p.take(&p.sent)
 				if got := peak(t, sent); got > usualFrames || count(sent, "tell "+vip4.String()) < len(rounds)-1 {
 					t.Errorf("with %d other addresses, %d frames in a second:\n%s", others, got, strings.Join(sent, "\n"))
@@ -157,7 +157,7 @@ func TestWithoutALimitAFailoverWaitsForNoProbe(t *testing.T) {
 		}
 		p.take(&p.sent)
 		p.set(oneLink, many(100)...)
-		time.Sleep(101 * time.Millisecond)
+		sleep(101 * time.Millisecond)
 		if got := len(p.take(&p.sent)); got != 400 {
 			t.Errorf("%d frames in the first two rounds, want 400", got)
 		}
@@ -171,7 +171,7 @@ func TestALimitCapsAllFramesAndFirstFramesGoFirst(t *testing.T) {
 			t.Error("a probe or a ping counts as sent")
 		}
 		p.Refresh(time.Second)
-		time.Sleep(time.Minute)
+		sleep(time.Minute)
 		sent := p.take(&p.sent)
 		if got := peak(t, sent); got != 8 || p.asked.Load() != p.round {
 			t.Errorf("%d frames in a second, want 8; the last confirmed round is %d", got, p.asked.Load())
@@ -189,7 +189,7 @@ func TestAWaitingFrameIsNotSentForALostAddress(t *testing.T) {
 		p.set(oneLink, many(40)...)
 		p.take(&p.sent)
 		p.set(oneLink)
-		time.Sleep(time.Minute)
+		sleep(time.Minute)
 		expect(t, p.take(&p.sent))
 	})
 }
@@ -216,7 +216,7 @@ func TestPingsKeepTheirShare(t *testing.T) {
 				}
 				for p.ask(lb.Measured, vip4) {
 				}
-				time.Sleep(lb.ARPPingPause)
+				sleep(lb.ARPPingPause)
 			}
 			if got := peak(t, p.take(&p.sent)); got > 10 {
 				t.Errorf("limit %d: %d frames in a second", limit, got)

@@ -14,7 +14,7 @@ import (
 func TestSolicitationsFromForwardingNodesAreNotAnswered(t *testing.T) {
 	inWorld(t, time.Minute, func(t *testing.T, w *world) {
 		w.set([]lb.Link{device("eth0", 1)}, announcement(vip6.String()))
-		time.Sleep(time.Minute)
+		sleep(time.Minute)
 		w.take(&w.sent)
 		otherNode := mac{2, 0, 0, 0, 0, 9}
 		w.SetNodes([]lb.Neighbor{{Node: "node-b", Link: 1, MAC: otherNode[:]}})
