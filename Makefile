@@ -206,7 +206,7 @@ check: test ## Run "make test", lint, the long random tests, the race detector, 
 
 .PHONY: check-rest
 check-rest:
-	@tools/steps.sh lint:7:0.5 test-pure-tools:3:2.5 test-race:12:3 test-website:3:2 test-e2e:7.5:6.5
+	@tools/steps.sh lint:6:0.5 test-pure-tools:2:2 test-race:10.5:3 test-website:2:2 test-e2e:6:6
 
 # The tests of the tools use only one core. Both targets need gotestsum, so it is built first.
 .PHONY: test-pure-tools
@@ -217,7 +217,7 @@ test-pure-tools:
 .PHONY: test-all
 test-all: ## Run "make check" and all long suites; SUITE=NAME runs only one: fuzz, oldest, newest, or one in e2e/suites.txt (root)
 ifeq ($(SUITE),)
-	@tools/steps.sh --keep-going check:38:24 fuzz:25:15 test-suites:230:210 test-oldest:6:6 test-newest:25:6
+	@tools/steps.sh --keep-going check:34:14 fuzz:20:15 test-suites:255:235 test-oldest:6:6 test-newest:15:6
 else ifeq ($(SUITE),fuzz)
 	$(MAKE) fuzz
 else ifneq ($(filter oldest newest,$(SUITE)),)
