@@ -10,7 +10,10 @@ import (
 // The commits that count as released.
 const (
 	// Released is the latest release. Its speakers must work beside those of the working tree.
-	Released = "2a627ca1"
+	Released = "2067391e"
+	// BeforeFilter is the last release whose speakers have no filter, and send no reports of
+	// witnesses in gossip.
+	BeforeFilter = "2a627ca1"
 	// BeforeSignOfRoutes is the last release whose speakers ignore a node's routes to pods.
 	BeforeSignOfRoutes = "6f22d6bf"
 	// BeforeSignsByFamily is the last release with one set of signs for both IP families, and whose

@@ -13,7 +13,13 @@ import (
 // The owner starts alone, so it needs the other members to get a term. It has the last name, which
 // loses a tie. In the end, the others are upgraded.
 func TestAnOwnerKeepsTheAddressBesideReleasedMembers(t *testing.T) {
-	released := must.Get(herald.BuildCommit(t.Context(), root, herald.Released, "binaries"))(t)
+	for _, commit := range []string{herald.Released, herald.BeforeFilter} {
+		t.Run(commit, func(t *testing.T) { keepAddressBeside(t, commit) })
+	}
+}
+
+func keepAddressBeside(t *testing.T, commit string) {
+	released := must.Get(herald.BuildCommit(t.Context(), root, commit, "binaries"))(t)
 	s := newSite(t, ipv4)
 	away, owner := s.nodes[0], s.nodes[2]
 	s.startAPIServer(owner)

@@ -40,18 +40,18 @@ func TestUpgradeAndRollbackUnderTraffic(t *testing.T) {
 	u.underTraffic("the rollback", addresses, func() {
 		must.Succeed(t, herald.InstallLight(ctx, cluster, released)) // the nodes still have the images
 		u.wantIn(u.run("kubectl -n metallb-system logs daemonset/speaker"), "(commit "+herald.Released)
-		u.wantContainers("speaker")
+		u.wantContainers("speaker filter")
 	})
 }
 
-// The image of the release has no filter, so its installer must remove the container.
+// The image of that release has no filter, so its installer must remove the container.
 func TestRollbackWithMakeDeploy(t *testing.T) {
 	ctx, u := begin(t)
 	must.Succeed(t, herald.Install(ctx, cluster, root))
 	u.wantContainers("speaker filter")
-	released := must.Get(herald.BuildCommit(ctx, root, herald.Released, "binaries"))(t)
-	u.run("cd " + released + "; " + makeDeploy + " COMMIT=" + herald.Released)
-	u.wantIn(u.run("kubectl -n metallb-system logs daemonset/speaker"), "(commit "+herald.Released)
+	released := must.Get(herald.BuildCommit(ctx, root, herald.BeforeFilter, "binaries"))(t)
+	u.run("cd " + released + "; " + makeDeploy + " COMMIT=" + herald.BeforeFilter)
+	u.wantIn(u.run("kubectl -n metallb-system logs daemonset/speaker"), "(commit "+herald.BeforeFilter)
 	u.wantContainers("speaker")
 }
 

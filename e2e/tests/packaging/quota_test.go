@@ -44,8 +44,9 @@ speaker:
   resources: *resources
 `
 
+// The upgrade adds the filter, for which the old values have no resources.
 func TestUpgradeWhereAQuotaDemandsLimits(t *testing.T) {
-	released := must.Get(herald.BuildCommit(t.Context(), root, herald.Released, "binaries"))(t)
+	released := must.Get(herald.BuildCommit(t.Context(), root, herald.BeforeFilter, "binaries"))(t)
 	ctx := t.Context()
 	i := newInstallationIn(ctx, t, besideRelease(released))
 	must.Succeed(t, i.Apply(ctx, strictNamespace))

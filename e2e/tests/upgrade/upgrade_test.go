@@ -67,6 +67,7 @@ func TestADirectUpgradeKeepsObjectsAndAddresses(t *testing.T) {
 		{commit: herald.BeforeTypedReports},
 		{commit: herald.BeforeSignsByFamily},
 		{commit: herald.BeforeSignOfRoutes},
+		{commit: herald.BeforeFilter},
 		{commit: herald.Released},
 	} {
 		t.Run(release.commit, func(t *testing.T) {
