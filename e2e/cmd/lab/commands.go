@@ -50,6 +50,7 @@ func init() {
 		{"poweroff", "NODE", "shut a node down", onNode((*lab.Lab).PowerOff)},
 		{"poweron", "NODE", "connect the cable, start the node, and wait until it is Ready", onNode((*lab.Lab).PowerOn)},
 		{"cable", "HOST in|out|isolated [eth1]", "connect or disconnect the network cable of a host, or let the switch drop its packets", cable},
+		{"busy", "NODE [--mbit N] [--queue DURATION] [--bursts]", "fill a queue on the switch port of a node with TCP until Ctrl-C, then print the delay", busy},
 		{"pod-network", "NODE start|stop|fail|late DURATION", "control the agent of the pod network; with stop and late, the node misses it after the next boot", podNetwork},
 		{"proxy", "NODE start|stop", "start kube-proxy, or keep it stopped", proxy},
 		{"calico", "NODE start|stop", "with up --like-calico routed|vxlan: imitate the start or the end of calico-node", calico},
@@ -246,6 +247,37 @@ func cable(ctx context.Context, i invocation) error {
 	default:
 		return errors.Join(l.Unisolate(ctx, network, host), l.PlugIn(ctx, network, host))
 	}
+}
+
+func busy(ctx context.Context, i invocation) error {
+	if len(i.args) == 0 || strings.HasPrefix(i.args[0], "-") {
+		return i.usageError()
+	}
+	node := lab.Host(i.args[0])
+	var traffic lab.Load
+	flags := flag.NewFlagSet("busy", flag.ContinueOnError)
+	flags.IntVar(&traffic.Megabits, "mbit", lab.DefaultMegabits, "rate of the port in Mbit/s")
+	flags.DurationVar(&traffic.Queue, "queue", lab.DefaultQueue, "delay of the full queue")
+	flags.BoolVar(&traffic.Bursts, "bursts", false, "send a burst about once a second")
+	if err := flags.Parse(i.args[1:]); err != nil {
+		return err
+	}
+	if flags.NArg() > 0 {
+		return i.usageError()
+	}
+	l, err := i.open(ctx)
+	if err != nil {
+		return err
+	}
+	link, err := l.LoadLink(ctx, node, traffic)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(i.out, "the queue of %s is filled; Ctrl-C removes it\n", node)
+	<-ctx.Done()
+	delays, err := link.Stop()
+	fmt.Fprintln(i.out, delays)
+	return err
 }
 
 func podNetwork(ctx context.Context, i invocation) error {

@@ -16,6 +16,8 @@ func TestInvalidCommandLines(t *testing.T) {
 		{"cable neither in nor out", "cable node1 sideways", "want in, out or isolated"},
 		{"pod network with an unknown action", "pod-network node1 pause", "usage: lab pod-network NODE"},
 		{"pod network late without a duration", "pod-network node1 late soon", "want a duration"},
+		{"busy without a node", "busy --bursts", "usage: lab busy NODE"},
+		{"busy with two nodes", "busy node1 node2", "usage: lab busy NODE"},
 		{"proxy without an action", "proxy node1", "usage: lab proxy NODE"},
 		{"exec without a command", "exec client", "usage: lab exec HOST COMMAND..."},
 		{"load without an image", "load", "usage: lab load IMAGE.tar..."},
