@@ -7,8 +7,11 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/stall"
 )
 
+// PauseTolerance is the silence that Herald accepts of a physical node by default.
+const PauseTolerance = 250 * time.Millisecond
+
 // FailoverStall is the stall after which the other speakers may take a node for dead.
-const FailoverStall = 100 * time.Millisecond
+const FailoverStall = PauseTolerance
 
 // maxAttempts ends the repeats on a machine that always stalls.
 const maxAttempts = 3

@@ -20,6 +20,9 @@ const (
 	lacpPortReady   = "collecting,distributing> ad_partner_oper_port_state 63"
 )
 
+// portChange is how long a bond may be silent while it replaces a port.
+const portChange = 150 * time.Millisecond
+
 func TestAddressStaysOnABondUntilAllPortsFail(t *testing.T) {
 	for _, c := range []struct {
 		mode        string
@@ -34,7 +37,7 @@ func TestAddressStaysOnABondUntilAllPortsFail(t *testing.T) {
 			addresses := service(ctx, t, 40, 100, c.owner, "node3", c.last)
 			// Unplug each port in turn, because either port may be the active one.
 			for _, port := range []string{"eth1", "eth2"} {
-				must.Succeed(t, herald.Repeat(t.Logf, herald.FailoverStall, func() error {
+				must.Succeed(t, herald.Repeat(t.Logf, herald.FailoverStall-portChange, func() error {
 					awaitAnswer(ctx, t, "eth1", addresses, mac)
 					awaitPorts(ctx, t, c.owner, c.ready) // not before awaitAnswer: a port that has just come up still shows its old LACP state
 					r := record(t)

@@ -115,11 +115,12 @@ func TestConnectionsStayOpenWhenAnIsolatedNodeReturns(t *testing.T) {
 	// End each isolation in the pause between two gratuitous frames. The node needs a few
 	// milliseconds to notice the end, and a frame sent in that time would redirect the clients. A
 	// test that stalls misses the pause, so it repeats the isolation.
+	const missesPause = 100 * time.Millisecond
 	for _, isolation := range []struct {
 		node          lab.Host
 		afterTakeover time.Duration
 	}{{next, 300 * time.Millisecond}, {last, 300 * time.Millisecond}, {next, 3800 * time.Millisecond}, {last, 1400 * time.Millisecond}} {
-		must.Succeed(t, herald.Repeat(t.Logf, herald.FailoverStall, func() error {
+		must.Succeed(t, herald.Repeat(t.Logf, missesPause, func() error {
 			onNode(ctx, t, lab.Router, "ip neigh flush dev eth0")
 			open := must.Get(herald.OpenConnections(ctx, cluster, lab.Router, addresses, count))(t)
 			defer open.Stop()

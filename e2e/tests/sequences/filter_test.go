@@ -96,6 +96,24 @@ func (f *filtered) unplug(ctx context.Context, t *testing.T, d time.Duration) {
 	must.Succeed(t, world.CableIn(ctx, f.victim))
 }
 
+// kill cuts the power of the victim until the test ends.
+func (f *filtered) kill(ctx context.Context, t *testing.T) {
+	t.Helper()
+	must.Succeed(t, world.Kill(ctx, f.victim))
+	t.Cleanup(func() {
+		must.Succeed(t, world.PowerOn(context.Background(), f.victim))
+		must.Succeed(t, world.AwaitCalm(context.Background()))
+	})
+}
+
+func (f *filtered) wantAllReset(ctx context.Context, t *testing.T) {
+	t.Helper()
+	reset := f.awaitClients(ctx, t).Where(patient.Connection.Reset)
+	if len(reset) != len(f.clients.Connections()) {
+		t.Errorf("want a reset for each connection: %s", f.clients.Connections())
+	}
+}
+
 // This test measures no time, so "make check" runs it.
 func TestClientsOfADeadPodGetAReset(t *testing.T) {
 	ctx := herald.Begin(t, world.Lab)
@@ -103,15 +121,8 @@ func TestClientsOfADeadPodGetAReset(t *testing.T) {
 	f.connect(ctx, t, asItIs)
 	f.awaitMetric(ctx, t, "up", isPositive)
 
-	must.Succeed(t, world.Kill(ctx, f.victim))
-	t.Cleanup(func() {
-		must.Succeed(t, world.PowerOn(context.Background(), f.victim))
-		must.Succeed(t, world.AwaitCalm(context.Background()))
-	})
-	reset := f.awaitClients(ctx, t).Where(patient.Connection.Reset)
-	if len(reset) != len(f.clients.Connections()) {
-		t.Errorf("want a reset for each connection: %s", f.clients.Connections())
-	}
+	f.kill(ctx, t)
+	f.wantAllReset(ctx, t)
 }
 
 func TestNoClientHangsWithoutAnAPIServer(t *testing.T) {
@@ -121,11 +132,7 @@ func TestNoClientHangsWithoutAnAPIServer(t *testing.T) {
 	f.awaitMetric(ctx, t, "up", isPositive)
 
 	must.Succeed(t, world.KillComponent(lab.APIServer))
-	must.Succeed(t, world.Kill(ctx, f.victim))
-	t.Cleanup(func() {
-		must.Succeed(t, world.PowerOn(context.Background(), f.victim))
-		must.Succeed(t, world.AwaitCalm(context.Background()))
-	})
+	f.kill(ctx, t)
 	newClients := patient.StartNew(world.DialFrom(lab.Client), patient.Port80(f.addresses...)[0], 100*time.Millisecond)
 	func() {
 		defer func() { must.Succeed(t, world.StartComponent(ctx, lab.APIServer)) }()

@@ -63,6 +63,13 @@ func setTolerance(ctx context.Context, change string) error {
 	return world.Kubectl(ctx, "annotate", "nodes", "--all", "--overwrite", "metallb.io/pause-tolerance"+change).Run()
 }
 
+// A round begins every 100 to 125 ms. It has one or two pings in each of the two networks.
+func TestPingsAtRest(t *testing.T) {
+	ctx := herald.Begin(t, world.Lab)
+	expose(ctx, t, "web", "192.168.10.234")
+	must.Succeed(t, awaitPings(ctx, "node3", 16, 45))
+}
+
 // loseNode cuts off node2. So the released speaker is once a witness beside a new one, and once the
 // victim. The nodes have two networks, and the check of the pod network adds a ping every 2 s.
 func TestPingsFollowTheNeedBesideAReleasedSpeaker(t *testing.T) {
@@ -87,7 +94,7 @@ func TestPingsFollowTheNeedBesideAReleasedSpeaker(t *testing.T) {
 			}
 			loseNode(ctx, t)
 			must.Succeed(t, setTolerance(ctx, "-"))
-			must.Succeed(t, awaitPings(ctx, observed, 30, 90))
+			must.Succeed(t, awaitPings(ctx, observed, 18, 90)) // the released speaker has no tolerance
 			must.Succeed(t, world.AwaitCalm(ctx))
 			loseNode(ctx, t)
 		})

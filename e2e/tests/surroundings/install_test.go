@@ -49,6 +49,11 @@ func install(t *testing.T, k kind) *story {
 	leader := must.Get(herald.LeadingController(ctx, l))(t)
 	s := &story{kind: k, lab: l, node: lab.Host(leader.Spec.NodeName)}
 	s.createServices(ctx, t)
+	if k.name == busyLinks {
+		for _, node := range l.NodeNames() {
+			herald.KeepBusy(ctx, t, l, node, lab.Load{Bursts: true})
+		}
+	}
 	return s
 }
 

@@ -28,6 +28,9 @@ type kind struct {
 	restartNeighbour func(context.Context, *lab.Lab, lab.Host) error
 }
 
+// busyLinks is the kind in which all nodes receive bursts of traffic during the whole story.
+const busyLinks = "busy-links"
+
 var kinds = []kind{
 	{"iptables", lab.Options{ProxyMode: "iptables"}, restartProxy},
 	{"without-tunnel", lab.Options{ProxyMode: "iptables", RoutedPods: true}, restartProxy},
@@ -37,6 +40,7 @@ var kinds = []kind{
 	{"like-calico-routed", lab.Options{LikeCalico: lab.CalicoRouted}, updateCalico},
 	{"like-calico-vxlan", lab.Options{LikeCalico: lab.CalicoVXLAN}, updateCalico},
 	{"vpn", lab.Options{VPN: true}, restartVPN},
+	{busyLinks, lab.Options{}, restartProxy},
 	{"without-rbac", lab.Options{WithoutRBAC: true}, restartAPIServer},
 	{"owner-permissions", lab.Options{OwnerPermissions: true}, restartAPIServer},
 }
