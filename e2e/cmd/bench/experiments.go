@@ -49,6 +49,16 @@ var experiments = []experiment{
 	{name: "patient-no-api", what: "the same, and the only API server dies too", simulated: lightNodes, compared: true, together: true, runs: 2, measure: patientDeath(true)},
 	{name: "patient-homelab", what: "the cluster of homelab: new connections that fail within 10 s", simulated: lightNodes, compared: true, runs: 2, measure: patientHomelab},
 	{name: "patient-unplug", what: "a node is unplugged for 5 s, or for 25 s with the only pod: open connections that break", simulated: lightNodes, compared: true, together: true, runs: 1, measure: unplug},
+	{
+		name: "busy-soak", what: "2 and 3 nodes, ten minutes of traffic through a queue: false alarms",
+		simulated: lightNodes, compared: true, together: true,
+		measure: sideBySide(busySoak(2), busySoak(3)),
+	},
+	{
+		name: "busy-power", what: "the owner loses power while no node, one or all have a full queue",
+		simulated: lightNodes, compared: true, together: true, runs: 2,
+		measure: sideBySide(busyPower("physical", ""), busyPower("virtual", "1s")),
+	},
 	{name: "burst", what: "until 1,000 new Services have an address, in a complete cluster", simulated: lightNodes, compared: true, runs: 3, measure: sequence("burst")},
 	{name: "bgp-cable", what: "BGP: the cable of a node is pulled, with and without BFD", simulated: lightNodes, runs: 10, measure: bgpCable},
 	{name: "bgp-moves", what: "BGP: open connections during planned changes", simulated: lightNodes, runs: 5, measure: bgpMoves},
