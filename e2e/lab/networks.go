@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"time"
+
+	"github.com/vishvananda/netlink"
 )
 
 // Network is a network of the lab: a switch with a port for each of its hosts.
@@ -193,6 +196,26 @@ func (l *Lab) Isolate(ctx context.Context, network Network, host Host) error {
 // Unisolate reverts Isolate.
 func (l *Lab) Unisolate(ctx context.Context, network Network, host Host) error {
 	return l.setPort(ctx, network, host, fmt.Sprintf("link set %s master %s", network.port(host), segments[network].bridge))
+}
+
+// IsolateFor isolates eth0 of a host for a short time, and returns how long that has lasted at most.
+// It starts no program, which could take longer than the gap.
+func (l *Lab) IsolateFor(host Host, gap time.Duration) (lasted time.Duration, err error) {
+	err = inNamespace(lanNamespace(l.Name), func() error {
+		port, err := netlink.LinkByName(Home(host).port(host))
+		if err != nil {
+			return fmt.Errorf("find the port of %s: %w", host, err)
+		}
+		began := time.Now()
+		if err := netlink.LinkSetNoMaster(port); err != nil {
+			return err
+		}
+		time.Sleep(gap - time.Since(began))
+		err = netlink.LinkSetMasterByIndex(port, port.Attrs().MasterIndex)
+		lasted = time.Since(began)
+		return err
+	})
+	return lasted, err
 }
 
 // setPort runs ip commands for the switch port of a host.

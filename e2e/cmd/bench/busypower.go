@@ -68,7 +68,7 @@ func busyPower(machines, tolerance string) func(context.Context, *trial) error {
 				if err != nil {
 					return fmt.Errorf("%srun %d: %w", name, run+1, err)
 				}
-				t.progress("%srun %d: %+v", name, run+1, cut)
+				t.progress("%srun %d: dark for %.0f ms", name, run+1, cut.dark)
 				cuts = append(cuts, cut)
 			}
 			t.add(name+"dark", "ms", collect(cuts, func(c busyCut) float64 { return c.dark })...)

@@ -36,7 +36,7 @@ func TestTheAddressFollowsTheAPIServers(t *testing.T) {
 		s.awaitOwner(herald.Only(second))
 		for _, host := range append(s.nodes, lab.Far) {
 			s.await(host, "/", string(second))
-			s.await(host, "/client", herald.NodeAddress(host, address).String())
+			s.await(host, "/client-ip", herald.NodeAddress(host, address).String())
 		}
 		if addresses := s.run(second, "ip", "address"); strings.Contains(addresses, address.String()+"/") {
 			t.Errorf("an interface of the owner has the address:\n%s", addresses)

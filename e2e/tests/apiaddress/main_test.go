@@ -64,11 +64,14 @@ func newSite(t *testing.T, address netip.Addr) *site {
 	s.ctx, s.nodes = ctx, s.NodeNames()
 	for _, node := range s.nodes {
 		s.serve(node, 80, func(w http.ResponseWriter, r *http.Request) {
-			if r.URL.Path == "/client" {
+			switch r.URL.Path {
+			case "/client": // like the web server of the lab
+				fmt.Fprint(w, r.RemoteAddr)
+			case "/client-ip":
 				fmt.Fprint(w, netip.MustParseAddrPort(r.RemoteAddr).Addr())
-				return
+			default:
+				fmt.Fprint(w, node)
 			}
-			fmt.Fprint(w, node)
 		}).Start()
 	}
 	return s

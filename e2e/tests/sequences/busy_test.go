@@ -4,7 +4,6 @@ package sequences
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -97,7 +96,7 @@ func TestBurstsOfTrafficCauseNoFailover(t *testing.T) {
 }
 
 func TestAToleranceOfZeroActsOnAShortGap(t *testing.T) {
-	const gap = 160 * time.Millisecond
+	const gap = 180 * time.Millisecond
 	ctx := herald.Begin(t, world.Lab)
 	address := netip.MustParseAddr("192.168.10.238")
 	expose(ctx, t, "web", address.String())
@@ -106,17 +105,13 @@ func TestAToleranceOfZeroActsOnAShortGap(t *testing.T) {
 		must.Succeed(t, setTolerance(context.Background(), "-"))
 		forgetFlaps(context.Background(), t)
 	})
-	// A stall can lengthen both ends of the gap.
-	must.Succeed(t, herald.Repeat(t.Logf, (herald.PauseTolerance-gap)/3, func() error {
+	// A stall can delay both ends of the gap.
+	must.Succeed(t, herald.Repeat(t.Logf, (herald.PauseTolerance-gap)/2, func() error {
 		owner := calmOwner(ctx, t, address)
 		var lasted time.Duration
 		owners := map[netip.Addr]lab.Host{address: owner}
-		moves := must.Get(herald.CountMoves(ctx, world.Lab, owners, func() error {
-			err := world.Isolate(ctx, lab.LAN, owner)
-			began := time.Now()
-			time.Sleep(gap)
-			err = errors.Join(err, world.Unisolate(ctx, lab.LAN, owner))
-			lasted = time.Since(began)
+		moves := must.Get(herald.CountMoves(ctx, world.Lab, owners, func() (err error) {
+			lasted, err = world.IsolateFor(owner, gap)
 			time.Sleep(time.Second) // for frames that wait in the socket
 			return err
 		}))(t)

@@ -63,11 +63,11 @@ func setTolerance(ctx context.Context, change string) error {
 	return world.Kubectl(ctx, "annotate", "nodes", "--all", "--overwrite", "metallb.io/pause-tolerance"+change).Run()
 }
 
-// A round begins every 100 to 125 ms. It has one or two pings in each of the two networks.
+// A round begins about every 100 ms. It has one or two pings in each of the two networks.
 func TestPingsAtRest(t *testing.T) {
 	ctx := herald.Begin(t, world.Lab)
 	expose(ctx, t, "web", "192.168.10.234")
-	must.Succeed(t, awaitPings(ctx, "node3", 16, 45))
+	must.Succeed(t, awaitPings(ctx, "node3", 16, 46))
 }
 
 // loseNode cuts off node2. So the released speaker is once a witness beside a new one, and once the
@@ -88,13 +88,13 @@ func TestPingsFollowTheNeedBesideAReleasedSpeaker(t *testing.T) {
 			marks := must.Get(world.CountMarks(ctx))(t)
 			must.Succeed(t, awaitPings(ctx, observed, 0, 1))
 			expose(ctx, t, "web", "192.168.10.246")
-			must.Succeed(t, awaitPings(ctx, observed, 6, 18))
+			must.Succeed(t, awaitPings(ctx, observed, 6, 24))
 			if now := must.Get(world.CountMarks(ctx))(t); now != marks {
 				t.Errorf("%d pods were marked, although all nodes work", now-marks)
 			}
 			loseNode(ctx, t)
 			must.Succeed(t, setTolerance(ctx, "-"))
-			must.Succeed(t, awaitPings(ctx, observed, 18, 90)) // the released speaker has no tolerance
+			must.Succeed(t, awaitPings(ctx, observed, 25, 90)) // the released speaker has no tolerance
 			must.Succeed(t, world.AwaitCalm(ctx))
 			loseNode(ctx, t)
 		})

@@ -50,8 +50,10 @@ func install(t *testing.T, k kind) *story {
 	s := &story{kind: k, lab: l, node: lab.Host(leader.Spec.NodeName)}
 	s.createServices(ctx, t)
 	if k.name == busyLinks {
+		// A ping waits in the queue of one node, and its reply in that of the other.
+		load := lab.Load{Queue: lab.DefaultQueue / 2, Bursts: true}
 		for _, node := range l.NodeNames() {
-			herald.KeepBusy(ctx, t, l, node, lab.Load{Bursts: true})
+			herald.KeepBusy(ctx, t, l, node, load)
 		}
 	}
 	return s
