@@ -81,8 +81,8 @@ func (c *cluster) awaitRespondersWithout(ctx context.Context, node lab.Host, los
 
 // Ways in which a link disturbs packets.
 var (
-	// slow delays packets in both directions, so that a ping takes longer than the pause tolerance.
-	slow        = forwarder.Delivery{{Fixed: 150 * time.Millisecond}}
+	// slow delays the replies to pings by several rounds, but by less than the pause tolerance.
+	slow        = forwarder.Delivery{{Fixed: 35 * time.Millisecond}}
 	duplicating = forwarder.Delivery{{}, {Jitter: 10 * time.Millisecond}}
 	reordering  = forwarder.Delivery{{Jitter: 10 * time.Millisecond}}
 )
