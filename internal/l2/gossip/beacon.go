@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/herald-lb/herald/internal/net/datagram"
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
@@ -79,6 +80,7 @@ func OpenBeacon(link int, self netip.AddrPort, secret []byte) (*Beacon, error) {
 	if b.conn, err = listenToAll(link, b.all); err != nil {
 		return nil, fmt.Errorf("listen for other members on %s: %w", b.all, err)
 	}
+	datagram.MarkOpenAsControl(b.conn)
 	return b, nil
 }
 

@@ -92,6 +92,8 @@ func (t *transport) open() (err error) {
 	if t.datagrams, err = datagram.New(t.udp); err != nil {
 		return errors.Join(err, t.udp.Close(), t.tcp.Close())
 	}
+	datagram.MarkOpenAsControl(t.tcp)
+	datagram.MarkOpenAsControl(t.udp)
 	_ = t.udp.SetReadBuffer(receiveBuffer) // the kernel may permit less
 	t.listening.Go(t.readPackets)
 	t.listening.Go(t.acceptStreams)
@@ -193,7 +195,8 @@ func (t *transport) DialAddressTimeout(a memberlist.Address, timeout time.Durati
 	}
 	ctx, cancel := context.WithTimeout(t.closed, timeout)
 	defer cancel()
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", a.Addr)
+	dialer := net.Dialer{Control: datagram.MarkAsControl}
+	conn, err := dialer.DialContext(ctx, "tcp", a.Addr)
 	if t.closed.Err() == nil {
 		t.paths.record(netip.AddrPortFrom(to.Addr().Unmap(), to.Port()), TCP, err == nil)
 	}

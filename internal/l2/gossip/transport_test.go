@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/go-kit/log"
+	"golang.org/x/net/ipv4"
 )
 
 // opened returns a transport that listens, and a function that connects to it.
@@ -43,6 +44,26 @@ func isClosed(conn net.Conn, within time.Duration) bool {
 	_ = conn.SetReadDeadline(time.Now().Add(within))
 	_, err := io.ReadAll(conn)
 	return !errors.Is(err, os.ErrDeadlineExceeded)
+}
+
+func TestGossipIsNetworkControlTraffic(t *testing.T) {
+	t.Parallel()
+	tr, _ := opened(t, &lan{net: 97})
+	dialed, err := tr.DialTimeout(tr.tcp.Addr().String(), patience)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer dialed.Close()
+	if _, err := dialed.Write([]byte{0}); err != nil {
+		t.Fatal(err)
+	}
+	accepted := <-tr.streams
+	defer accepted.Close()
+	for _, conn := range []net.Conn{tr.udp, dialed.(*stream).Conn, accepted.(*stream).Conn} {
+		if class, err := ipv4.NewConn(conn).TOS(); class != 0xc0 {
+			t.Errorf("%T on %s has the class %#x, want CS6; error: %v", conn, conn.LocalAddr(), class, err)
+		}
+	}
 }
 
 func TestOneAddressCannotOpenManyConnections(t *testing.T) {

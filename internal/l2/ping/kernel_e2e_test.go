@@ -84,6 +84,22 @@ func await(t *testing.T, p *Pinger, want reply, send func()) {
 	t.Fatalf("timeout: no reply %v", want)
 }
 
+// The reply has the class of the request, so it shows both directions.
+func TestPingsAreNetworkControlTraffic(t *testing.T) {
+	connect(t, "class", "192.0.2.1/24", "2001:db8::1/64 nodad")
+	p := open(t)
+	await(t, p, reply{from: neighbor6}, func() { echo(t, p, neighbor6, 0) })
+	class, err := syscall.GetsockoptInt(int(p.used[0].Fd), syscall.IPPROTO_IPV6, syscall.IPV6_TCLASS)
+	if class != 0xc0 {
+		t.Errorf("IPv6 pings have the class %#x, want CS6; error: %v", class, err)
+	}
+	echo(t, p, neighbor4, 0)
+	var header [20]byte
+	if _, err := p.echo[1].file.Read(header[:]); header[1] != 0xc0 {
+		t.Errorf("the IPv4 reply has the class %#x, want CS6; error: %v", header[1], err)
+	}
+}
+
 func echo(t *testing.T, p *Pinger, to netip.Addr, link int) {
 	t.Helper()
 	if err := p.Echo(to, link); err != nil {

@@ -91,6 +91,7 @@ func openEcho(f echoFamily) (echoSocket, error) {
 		return echoSocket{}, os.NewSyscallError("socket", err)
 	}
 	file := os.NewFile(uintptr(fd), "ping")
+	datagram.MarkOpenAsControl(file) // Linux replies in the class of the request
 	err = rawpacket.SetFilter(fd, filterOf(f.findMessage,
 		bpf.LoadIndirect{Off: 0, Size: 1}, bpf.JumpIf{Cond: bpf.JumpEqual, Val: f.reply, SkipFalse: 3},
 		bpf.LoadIndirect{Off: 4, Size: 2}, bpf.JumpIf{Cond: bpf.JumpEqual, Val: uint32(id), SkipFalse: 1}))
