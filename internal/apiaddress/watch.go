@@ -32,8 +32,9 @@ const (
 const Unknown = Leaving
 
 const (
-	// Before a claim, firstQueries queries must go unanswered, each for firstPause.
-	firstQueries, firstPause = 3, 60 * time.Millisecond
+	// Before a claim, firstQueries queries must go unanswered, each for firstPause. Together,
+	// they outlast the queue of a busy link.
+	firstQueries, firstPause = 4, 60 * time.Millisecond
 	// restPause is the time between later queries, and outsiderPause the same while there is an
 	// outsider.
 	restPause, outsiderPause = time.Second, 500 * time.Millisecond

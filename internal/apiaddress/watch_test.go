@@ -114,7 +114,7 @@ func TestWhoTakesTheAddressFromAnOutsider(t *testing.T) {
 func TestALoneMemberTakesOnlyASilentAddress(t *testing.T) {
 	var n network
 	owner := n.add(&machine{State: State{Health: Ready}})
-	n.run(360 * time.Millisecond)
+	n.run(420 * time.Millisecond)
 	if !owner.Owns {
 		t.Fatal("the first member has not taken the address")
 	}
@@ -195,7 +195,7 @@ func TestWhoReplacesALostOwnerWithoutAsking(t *testing.T) {
 		if m.Owns != test.atOnce {
 			t.Errorf("%s: the member owns the address at once: %t", name, m.Owns)
 		}
-		n.run(360 * time.Millisecond)
+		n.run(420 * time.Millisecond)
 		if !m.Owns {
 			t.Errorf("%s: the member has not taken the address", name)
 		}

@@ -107,6 +107,8 @@ func (c Config) profile() (*memberlist.Config, error) {
 // If watched is true, probes are five times less frequent, and detection takes five times as long.
 // The process wakes less often and saves CPU time. A suspect member, including a speaker of
 // MetalLB, then has one second to refute the suspicion. That is enough even with 10% packet loss.
+// The timeout also limits [Members.Probe] and the test before a join, so it has to outlast the
+// queues of busy links.
 func lanProfile(watched bool) *memberlist.Config {
 	mc := memberlist.DefaultLANConfig()
 	mc.ProbeInterval = 100 * time.Millisecond
@@ -115,7 +117,7 @@ func lanProfile(watched bool) *memberlist.Config {
 	mc.SuspicionMaxTimeoutMult = 2
 	mc.GossipInterval = 50 * time.Millisecond
 	if watched {
-		mc.ProbeInterval, mc.ProbeTimeout = 500*time.Millisecond, 100*time.Millisecond
+		mc.ProbeInterval, mc.ProbeTimeout = 500*time.Millisecond, 400*time.Millisecond
 		mc.GossipInterval, mc.GossipNodes = 200*time.Millisecond, 8 // the same interval as in MetalLB, but more receivers
 	}
 	mc.PushPullInterval = 10 * time.Second // synchronizes what gossip did not deliver
