@@ -65,6 +65,7 @@ func Judge(ready []lb.NodeName, roster lb.Roster, reports map[lb.NodeName][]lb.S
 			}
 		}
 	}
+	dropOutdated(losses, back)
 	v.Suspected = slices.Sorted(maps.Keys(losses))
 	watched := 0
 	for _, node := range ready {
@@ -85,4 +86,13 @@ func Judge(ready []lb.NodeName, roster lb.Roster, reports map[lb.NodeName][]lb.S
 	}
 	v.Back = slices.Sorted(maps.Keys(back))
 	return v
+}
+
+// dropOutdated clears the nodes that are back, and that only suspected nodes still report. A node
+// that dies cannot withdraw its report.
+func dropOutdated(losses map[lb.NodeName]*Loss, back map[lb.NodeName]bool) {
+	isCredible := func(witness lb.NodeName) bool { return losses[witness] == nil || back[witness] }
+	maps.DeleteFunc(losses, func(node lb.NodeName, l *Loss) bool {
+		return back[node] && !slices.ContainsFunc(l.Witnesses, isCredible)
+	})
 }

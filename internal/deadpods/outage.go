@@ -32,6 +32,9 @@ type Outage struct {
 	// Refuted means that a pod of the node has answered a probe. The node has lost only its pings
 	// or its VPN, and nothing is filtered.
 	Refuted bool
+	// CutOffAt is when this node last heard nobody, before the verdict. The delay of a reset starts
+	// again then, because the ports of a switch do not all return at once.
+	CutOffAt time.Time
 	// PodsSilentAt is when the last probe began that had no answer.
 	PodsSilentAt time.Time
 
@@ -47,7 +50,7 @@ type Outage struct {
 // the pods were silent after the delay, and just now. The time alone proves nothing, because this
 // speaker may have been paused. A delay of 0 permits no resets.
 func (o *Outage) MayReset(delay time.Duration, now time.Time) bool {
-	silentForLong := !o.PodsSilentAt.Before(o.Since.Add(delay))
+	silentForLong := o.PodsSilentAt.Sub(o.Since) >= delay && o.PodsSilentAt.Sub(o.CutOffAt) >= delay
 	stillSilent := now.Sub(o.PodsSilentAt) < probeLife
 	return delay > 0 && len(o.Witnesses) > 0 && !o.Refuted && silentForLong && stillSilent
 }

@@ -165,6 +165,9 @@ func (l *Loop) updateOutages(f driver.Failures) {
 			at = len(l.outages)
 			l.outages = append(l.outages, &outage{Outage: deadpods.Outage{Node: node, Since: time.Now()}})
 		}
+		if f.Isolated && l.outages[at].Witnesses == nil {
+			l.outages[at].CutOffAt = time.Now()
+		}
 		for _, loss := range lost {
 			if loss.Node == node {
 				l.outages[at].Witnesses = loss.Witnesses

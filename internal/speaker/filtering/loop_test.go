@@ -204,6 +204,18 @@ func TestAResetNeedsTheEvidenceOfAMark(t *testing.T) {
 	}
 }
 
+func TestTheDelayOfAResetStartsWhenThisNodeHearsOthers(t *testing.T) {
+	inWorld(t, defaults, func(w *world) {
+		w.fail()
+		w.locked(func() { w.failures.Isolated = true })
+		w.after(8*time.Second, avoided)
+		w.locked(func() { w.failures.Isolated = false })
+		w.fail("a", "b")
+		w.after(9*time.Second, avoided)
+		w.after(2*time.Second, reset)
+	})
+}
+
 func TestAPauseOfThisNodeDoesNotCountAsSilence(t *testing.T) {
 	inWorld(t, defaults, func(w *world) {
 		w.locked(func() { w.pause = 20 * time.Second })
