@@ -9,9 +9,9 @@
 //
 //   - Pings test the kernel, on each link. A speaker watches the next two nodes by name: it pings
 //     them once in Config.Interval, or less often at rest. After a miss, it asks all speakers to
-//     ping the suspect. Ten misses are a failure, unless another speaker gets replies, or the
-//     node's pause tolerance has not passed. A path that has never replied cannot fail. A path
-//     through a tunnel gets Config.RestartTime while its node replies on Ethernet.
+//     ping the suspect. A path fails after ten misses and the node's pause tolerance, unless
+//     another speaker gets replies. A path that has never replied cannot fail. A path through a
+//     tunnel gets Config.RestartTime while its node replies on Ethernet.
 //   - Gossip shows whether a speaker runs, and in which networks. Its end shows sooner by a leave
 //     message, a closed connection or missed probes. While this node's gossip link fails, missing
 //     speakers are presumed alive, and a gratuitous frame of another node takes the address.

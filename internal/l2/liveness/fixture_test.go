@@ -23,6 +23,7 @@ type fixture struct {
 	pinged   map[Target]int
 	sent     []Notice
 	reunions int
+	notes    []Note
 }
 
 func ip(text string) netip.Addr { return netip.MustParseAddr(text) }
@@ -46,8 +47,9 @@ func member(name lb.NodeName, prefixes ...string) Member {
 
 // pool has the addresses of the Services.
 var pool = Cluster{
-	Nodes: []lb.Node{{Name: "a"}, {Name: "b"}, {Name: "c"}},
-	Pools: []lb.Pool{{Name: "pool", Ranges: []lb.Range{{First: ip("10.0.0.100"), Last: ip("10.0.255.255")}}}},
+	Tolerance: DefaultTolerance,
+	Nodes:     []lb.Node{{Name: "a"}, {Name: "b"}, {Name: "c"}},
+	Pools:     []lb.Pool{{Name: "pool", Ranges: []lb.Range{{First: ip("10.0.0.100"), Last: ip("10.0.255.255")}}}},
 }
 
 func newFixture(c Config, events ...Event) *fixture {
@@ -87,6 +89,7 @@ func (f *fixture) step(events ...Event) {
 	for _, s := range a.Send {
 		f.sent = append(f.sent, s.Notice)
 	}
+	f.notes = append(f.notes, a.Notes...)
 	if a.Reconnected {
 		f.reunions++
 	}
@@ -100,7 +103,7 @@ func (f *fixture) pass(d time.Duration) {
 
 // failover returns how long it takes until node b no longer counts, after it has become silent.
 func (f *fixture) failover() time.Duration {
-	f.need = Demand{Pings: true, Owners: []lb.NodeName{"b"}}
+	f.need = Demand{Pings: true}
 	f.step()
 	f.silent = append(f.silent, ip("10.0.0.2"))
 	began := f.now

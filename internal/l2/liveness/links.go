@@ -39,8 +39,6 @@ const (
 	// blockedTime is how long a switch port may drop all packets after its link is back: two
 	// forward delays (IEEE 802.1D-2004 section 17.14), plus a margin for the first reply to arrive.
 	blockedTime = 35 * time.Second
-	// cutOffTime is how long nobody must reply before a link counts as cut off.
-	cutOffTime = 300 * time.Millisecond
 	// recoveryTime is the time that a kernel needs to reach its neighbors again. It retries a
 	// failed resolution only once per second (RFC 4861 section 10, RETRANS_TIMER).
 	recoveryTime = 1500 * time.Millisecond
@@ -104,9 +102,8 @@ type ownLinks struct {
 	sizedMeta Metadata
 	// capacity caches how many networks of sizedMeta fit into gossip metadata.
 	capacity int
-	// witnessSince is the time since which this node is connected well enough to report others. It
-	// is Never while the fault may be here.
-	witnessSince Time
+	// credibility says which failures this node may report.
+	credibility
 	// silences holds this speaker's reports about other nodes as of the last update, for the
 	// Status.
 	silences []lb.Silence
@@ -151,7 +148,7 @@ type link struct {
 	// nodeRepliedAt is the time of the last reply of any node, or 0 if none has ever replied.
 	nodeRepliedAt Time
 	// silentRounds counts the rounds in a row in which a reply was expected, and none came. Any
-	// reply resets it.
+	// reply resets it. It stays below the lateThreshold until Tracker.silence has passed.
 	silentRounds int
 	// silentSince is when the first of the silentRounds began. It is out of date while there are
 	// none.
@@ -162,7 +159,7 @@ type link struct {
 }
 
 // silent reports whether nobody replies on the link, although somebody used to.
-func (l *link) silent() bool { return l.silentRounds >= silentThreshold }
+func (l *link) silent() bool { return l.silentRounds >= lateThreshold }
 
 // works reports whether missed pings on this link can be blamed on other nodes.
 func (l *link) works() bool { return l.state >= recovering }
@@ -277,7 +274,7 @@ func (t *Tracker) recheckStateOf(l *link) {
 		return
 	}
 	if l.state >= cutOff && l.silent() {
-		t.recheckAt(l.silentSince + cutOffTime)
+		t.recheckAt(l.silentSince + DefaultTolerance)
 	}
 	if l.state == blocked || l.state == recovering && !t.isCutOff(l) {
 		t.recheckAt(l.until)
@@ -333,9 +330,13 @@ func (t *Tracker) enter(l *link, next linkState) {
 	}
 }
 
-// handleLinkBack handles the first reply on a silent or blocked link. It resets the misses of all
+// handleLinkWorks handles a sign of life. On a silent or blocked link, it resets the misses of all
 // paths: the fault may have been here, and switch ports do not all return at once.
-func (t *Tracker) handleLinkBack(l *link) {
+func (t *Tracker) handleLinkWorks(l *link) {
+	if !l.silent() && l.state != blocked {
+		l.silentRounds = 0
+		return
+	}
 	l.resetMisses()
 	t.out.Reconnected = true
 	if l.state == blocked {
@@ -365,7 +366,7 @@ func (l *link) resetMisses() {
 // isCutOff reports whether nobody replies on a link, while some of the silent nodes reply on another
 // link. A single silent node or host is not enough to begin with, because the fault may be there.
 func (t *Tracker) isCutOff(l *link) bool {
-	if !l.silent() || t.now < l.silentSince+cutOffTime {
+	if !l.silent() || t.now < l.silentSince+DefaultTolerance {
 		return false
 	}
 	nodes, hosts := 0, 0
@@ -374,7 +375,7 @@ func (t *Tracker) isCutOff(l *link) bool {
 		case p.node == nil && p.everReplied:
 			hosts++
 		case p.failed && p.failedAt < l.silentSince && l.state != cutOff: // it failed before the link did
-		case p.node != nil && (p.everReplied || l.state == cutOff) && p.node.repliesOnOtherLink(l):
+		case p.node != nil && (p.everReplied || l.state == cutOff) && t.repliesOnOtherLink(p.node, l):
 			nodes++
 		}
 	}

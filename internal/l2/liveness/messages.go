@@ -48,7 +48,7 @@ type Notice struct {
 	// Suspect is an address of a node that does not reply to the sender. The receiver pings it,
 	// too.
 	Suspect netip.Addr `json:"check,omitzero"`
-	// From goes with Suspect, and names the sender, which awaits a refutation.
+	// From names the sender of a suspicion, or of a refutation that goes to all speakers.
 	From lb.NodeName `json:"from,omitempty"`
 	// Refuted is a suspected address that does reply to some speaker.
 	Refuted netip.Addr `json:"works,omitzero"`
@@ -111,6 +111,9 @@ const (
 	maxLinks = 64
 	// MaxTolerance is the longest time for which a node can ask the others to wait.
 	MaxTolerance = 30 * time.Second
+	// DefaultTolerance is the pause tolerance of most nodes, and the shortest time without a reply
+	// that counts as silence. A full queue of 1,000 packets at 100 Mbit/s delays replies by 120 ms.
+	DefaultTolerance = 250 * time.Millisecond
 	// VirtualTolerance is the pause tolerance of a virtual machine. Snapshots and migrations pause
 	// it far more often than it dies.
 	VirtualTolerance = time.Second
@@ -157,6 +160,6 @@ func (n Notice) apply(t *Tracker) {
 	case n.Suspect.IsValid():
 		t.pingIndirectly(n.Suspect, t.other(n.From))
 	case n.Refuted.IsValid():
-		t.refute(n.Refuted)
+		t.refute(n.Refuted, n.From != "")
 	}
 }

@@ -9,10 +9,10 @@ import (
 // Anything unusual ends the rest. After the first miss, the timing is the same at each pace.
 
 const (
-	// pingsInTolerance rounds fit into a pause tolerance, so waiting for the next adds little to it.
-	pingsInTolerance = 4
+	// restPercent of the pause tolerance lie between two rounds. A failover can take that much longer.
+	restPercent = 40
 	// maxRestInterval is a cap, because rounds also detect a cut-off link, which has no tolerance.
-	maxRestInterval = 250 * time.Millisecond
+	maxRestInterval = 200 * time.Millisecond
 	// idleInterval spaces rounds without pings. detectOwnPause needs a timer that can be late.
 	idleInterval = time.Second
 )
@@ -36,7 +36,7 @@ func (t *Tracker) choosePace() {
 	case !t.demand.Pings:
 		t.pace = pace{resting: true, idle: true, interval: idleInterval}
 	default:
-		tolerated := min(t.leastTolerance()/pingsInTolerance, maxRestInterval)
+		tolerated := min(t.leastTolerance*restPercent/100, maxRestInterval)
 		t.pace = pace{resting: true, interval: max(tolerated, t.interval())}
 	}
 	t.out.Resting = t.pace.resting
@@ -72,29 +72,6 @@ func (p *path) needsFastPings() bool {
 	neverReplied := p.watched && !p.everReplied
 	missedProbe := n.missedProbes > 1
 	return suspected || neverReplied || missedProbe || !n.health.SpeakerUp
-}
-
-func (t *Tracker) leastTolerance() time.Duration {
-	least := t.me.details.Tolerance
-	t.eachLink(func(l *link) {
-		for _, p := range l.paths {
-			if p.watched {
-				least = min(least, p.node.details.Tolerance)
-			}
-		}
-	})
-	return least
-}
-
-// skipsPing reports whether a second watcher skips this round. It speeds up detection by a few
-// milliseconds on average, which matters only if the node owns addresses.
-func (t *Tracker) skipsPing(p *path) bool {
-	awaitsReply := p.silentSince != 0
-	if !t.pace.resting || !p.secondWatcher || awaitsReply {
-		return false
-	}
-	ownsAddresses := slices.Contains(t.demand.Owners, p.node.Name)
-	return !ownsAddresses && t.round.count%sampleEvery != 0
 }
 
 // probeIntervalOf returns the time between two probes of a healthy speaker: about its pause

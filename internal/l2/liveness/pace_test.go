@@ -17,39 +17,38 @@ func (f *fixture) tolerate(tolerance time.Duration, nodes ...lb.NodeName) {
 			f.step(Cluster{Nodes: pool.Nodes, Pools: pool.Pools, Tolerance: tolerance})
 		}
 	}
+	f.changed = true
 	f.step()
 }
 
 func TestPingsAtRestFollowTheNeed(t *testing.T) {
-	noOwner := Demand{Pings: true}
-	ownedByC := Demand{Pings: true, Owners: []lb.NodeName{"c"}}
+	all := []lb.NodeName{"a", "b", "c"}
 	for name, tc := range map[string]struct {
-		need      Demand
+		noService bool
 		tolerance time.Duration
-		tolerant  []lb.NodeName
-		// toB and toC are the pings in a second. Node a is the first watcher of b, and the second
-		// one of c.
-		toB, toC int
+		of        []lb.NodeName
+		// pings is how many each other node gets in a second.
+		pings int
 	}{
-		"c owns an address":       {need: ownedByC, toB: 20, toC: 20},
-		"no node owns an address": {need: noOwner, toB: 20, toC: 4},
-		"a tolerance of 1 s":      {need: ownedByC, tolerance: time.Second, tolerant: []lb.NodeName{"a", "b", "c"}, toB: 4, toC: 4},
-		"a tolerance of 30 s":     {need: ownedByC, tolerance: MaxTolerance, tolerant: []lb.NodeName{"a", "b", "c"}, toB: 4, toC: 4},
-		"a tolerance of 0.1 s":    {need: noOwner, tolerance: time.Second / 10, tolerant: []lb.NodeName{"a", "b", "c"}, toB: 20, toC: 4},
-		"c has no tolerance":      {need: noOwner, tolerance: time.Second, tolerant: []lb.NodeName{"a", "b"}, toB: 20, toC: 4},
-		"this node has none":      {need: noOwner, tolerance: time.Second, tolerant: []lb.NodeName{"b", "c"}, toB: 20, toC: 4},
-		"no Service":              {},
+		"the default":          {pings: 10},
+		"a tolerance of 1 s":   {tolerance: time.Second, of: all, pings: 5},
+		"a tolerance of 30 s":  {tolerance: MaxTolerance, of: all, pings: 5},
+		"a tolerance of 0.1 s": {tolerance: time.Second / 10, of: all, pings: 20},
+		"only c has 1 s":       {tolerance: time.Second, of: all[2:], pings: 10},
+		"c has no tolerance":   {of: all[2:], pings: 20},
+		"this node has none":   {of: all[:1], pings: 20},
+		"no Service":           {noService: true},
 	} {
 		f := threeNodes()
-		f.need = tc.need
-		f.tolerate(tc.tolerance, tc.tolerant...)
+		f.need.Pings = !tc.noService
+		f.tolerate(tc.tolerance, tc.of...)
 		f.pass(10 * time.Second)
 		clear(f.pinged)
 		f.pass(10 * time.Second)
 		toB := f.pinged[Target{Addr: ip("10.0.0.2")}]
 		toC := f.pinged[Target{Addr: ip("10.0.0.3")}]
-		if toB != 10*tc.toB || toC != 10*tc.toC || !f.out.Resting {
-			t.Errorf("%s: %d and %d pings in 10 s, resting: %t; want %d and %d a second", name, toB, toC, f.out.Resting, tc.toB, tc.toC)
+		if toB != 10*tc.pings || toC != 10*tc.pings || !f.out.Resting {
+			t.Errorf("%s: %d and %d pings in 10 s, resting: %t; want %d a second", name, toB, toC, f.out.Resting, tc.pings)
 		}
 	}
 }
@@ -60,11 +59,11 @@ func TestANewNeedAppliesAtOnce(t *testing.T) {
 		before, after func(*fixture)
 		from, to      time.Duration
 	}{
-		"the first Service": {func(f *fixture) { f.need = Demand{} }, func(*fixture) {}, 50 * ms, 100 * ms},
+		"the first Service": {func(f *fixture) { f.need = Demand{} }, func(*fixture) {}, 250 * ms, 350 * ms},
 		"the node has died before the first Service": {func(f *fixture) {
 			f.need = Demand{}
 			f.silent = append(f.silent, ip("10.0.0.2"))
-		}, func(*fixture) {}, 45 * ms, 100 * ms},
+		}, func(*fixture) {}, 250 * ms, 350 * ms},
 		"the tolerance ends":   {func(f *fixture) { f.tolerate(time.Second, "a", "b", "c") }, func(f *fixture) { f.tolerate(0, "b") }, 50 * ms, 100 * ms},
 		"the tolerance begins": {func(*fixture) {}, func(f *fixture) { f.tolerate(time.Second, "a", "b", "c") }, time.Second, 1300 * ms},
 		"the tolerance stays":  {func(f *fixture) { f.tolerate(time.Second, "a", "b", "c") }, func(*fixture) {}, time.Second, 1300 * ms},
@@ -114,7 +113,7 @@ func TestASpeakerWithoutServicesNoticesWhatMatters(t *testing.T) {
 	}
 	f.silent = append(f.silent, ip("10.0.0.2"))
 	f.step(Gone{Name: "b"})
-	f.pass(200 * time.Millisecond)
+	f.pass(400 * time.Millisecond)
 	if !f.other("b").dead {
 		t.Error("a node that gossip has lost is not checked")
 	}

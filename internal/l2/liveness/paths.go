@@ -33,9 +33,6 @@ type path struct {
 	routed bool
 	// watched means that the path gets regular pings. Each update chooses these paths again.
 	watched bool
-	// secondWatcher means that another node is the first watcher, so that this one may skip pings
-	// at rest.
-	secondWatcher bool
 
 	// pingState is carried over to the new path when the paths are built again.
 	pingState
@@ -218,7 +215,6 @@ func (l *link) chooseWatched(now Time) {
 			left = &routed
 		}
 		n := p.node
-		p.secondWatcher = *left < watchers
 		switch {
 		case n == nil:
 			p.watched = false

@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// Pings go out in rounds, which last a tenth of the interval. While all nodes reply, pace.go spaces
-// the rounds. After a miss, they run back to back, and the other speakers are asked to ping the
-// suspect, too (indirect pings). Each speaker decides for itself. A reply to any of them refutes
-// the suspicion: only some paths are broken, and gossip decides.
+// Pings go out in rounds of some milliseconds. While all nodes reply, pace.go spaces the rounds.
+// After a miss, they run back to back, and the other speakers are asked to ping the suspect, too
+// (indirect pings). Each speaker decides for itself. A reply to any of them refutes the suspicion:
+// only some paths are broken, and gossip decides.
 //
 // Failures are counted in rounds, so a process that gets no CPU time blames nobody. A path that has
 // never replied cannot fail, because a firewall may drop the pings.
@@ -19,8 +19,11 @@ const (
 	// failThreshold misses in a row are a failure. With 10% packet loss, a working node misses that
 	// many once in ten million suspicions.
 	failThreshold = 10
-	// silentThreshold misses in a row make a path or a link silent.
-	silentThreshold = 3
+	// After lateThreshold misses in a row, a path no longer shows that anything works. It does not
+	// show a fault either: its replies may wait in a queue.
+	lateThreshold = 3
+	// roundsInSilence rounds fit into a silence. Behind a long queue, only the first few count.
+	roundsInSilence = 20
 	// fewOthers is the largest number of other nodes to which a suspicion is repeated.
 	fewOthers = 3
 	// Every sampleEvery rounds, one more path gets a ping: a node and its watchers may fail together.
@@ -29,13 +32,6 @@ const (
 	// a host while nodes reply.
 	slowInterval = 100 * time.Millisecond
 	hostInterval = 5 * time.Second
-	// debounceTime is the shortest silence that counts as a failure where short gaps are normal or
-	// unclear: in a network of two nodes, across a router, and on a bond, which needs 100 ms to
-	// replace a port.
-	debounceTime = 240 * time.Millisecond
-	// tunnelDelay is how long a VPN daemon on a busy node may delay all replies. It is well below
-	// debounceTime, so that a local failure of the tunnel shows before other nodes are blamed.
-	tunnelDelay = debounceTime / 2
 	// isolationTime is the timeout of a path if gossip does not work and no other node replies.
 	isolationTime = 2 * time.Second
 	// filteredTime is how long gossip may take to detect a failure. If it lists a silent node for
@@ -95,12 +91,14 @@ type pingState struct {
 	// refutedAt is when the path was last refuted. It does not fail within dampedTolerance of that,
 	// unless a new suspicion comes.
 	refutedAt Time
+	// askedAgainAt is when the first refutation since the last reply was put to the test, or 0.
+	askedAgainAt Time
 	// suspicionSkipped means that no suspicion was raised for this path, because the gossip path to
 	// its node was refuted. When that ends, one more lost ping must not fail this path: its node
 	// may work.
 	suspicionSkipped bool
-	// reliability decides whether a failure of the path may be reported to the controller.
-	reliability
+	// unreliableAt is when pings were last missed although the node was known to work, or 0.
+	unreliableAt Time
 
 	// failed is set after failThreshold misses and the timeout. It outlasts the first reply, until
 	// a State arrives or the holdDownTime has passed.
@@ -116,7 +114,12 @@ func (p *path) replies() bool {
 	if p == nil || !p.everReplied {
 		return false
 	}
-	return p.missed < silentThreshold && p.link.works() && !p.stillDown()
+	return p.missed < lateThreshold && p.link.works() && !p.stillDown()
+}
+
+// isLate reports whether a path has missed pings, but is not silent yet.
+func (t *Tracker) isLate(p *path) bool {
+	return p.missed > 0 && t.now < max(p.silentSince, p.askedAgainAt)+t.silence
 }
 
 // stillDown reports whether a path has failed, and has not replied since.
@@ -146,14 +149,14 @@ func (t *Tracker) beginRound() {
 		return
 	}
 	if t.now-isolationTime > r.next { // this process was paused, and its gossip with it
-		t.eachLink(func(l *link) { l.resetTimers() })
+		t.eachLink((*link).resetTimers)
 	}
-	*r = round{count: r.count + 1, began: t.now, open: true, next: t.now + t.interval()/failThreshold}
+	length := max(t.interval()/failThreshold, t.silence/roundsInSilence)
+	*r = round{count: r.count + 1, began: t.now, open: true, next: t.now + length}
 	anyLinkSilent := false
 	t.eachLink(func(l *link) {
-		if l.state != down && l.silentRounds > 0 {
-			anyLinkSilent = true
-		}
+		fallsSilent := l.state != down && l.silentRounds > 0 && t.now >= l.silentSince+t.silence/2
+		anyLinkSilent = anyLinkSilent || fallsSilent
 	})
 	t.eachLink(func(l *link) { t.ping(l, anyLinkSilent) })
 	t.probeSpeakers()
@@ -169,7 +172,7 @@ func (l *link) resetTimers() {
 	}
 }
 
-// ping sends a link's due pings. While any link is silent, all nodes get some, to locate the fault.
+// ping sends a link's due pings. If any link falls silent, all nodes get some, to locate the fault.
 func (t *Tracker) ping(l *link, anyLinkSilent bool) {
 	l.replied = false
 	if l.state == down || len(l.paths) == 0 {
@@ -205,8 +208,7 @@ func (t *Tracker) ping(l *link, anyLinkSilent bool) {
 			due = t.hostIsDue(p, suspects)
 		default:
 			mayReturn := awaitsReturn && p.failed
-			regular := p.needsEveryRound() && !t.skipsPing(p)
-			due = anyLinkSilent || p == sample || regular || mayReturn
+			due = anyLinkSilent || p == sample || p.needsEveryRound() || mayReturn
 		}
 		if due {
 			p.everPinged = true
@@ -255,15 +257,12 @@ func (t *Tracker) handleReply(p *path) {
 			t.own.newNeighbor = true
 		}
 	}
-	if !p.everReplied || p.missed >= silentThreshold {
+	if !p.everReplied || p.missed >= lateThreshold {
 		t.changed = true
 		t.startFastPingsFor(p)
 	}
-	if l.silent() || l.state == blocked {
-		t.handleLinkBack(l)
-	}
+	t.handleLinkWorks(l)
 	l.replied = true
-	l.silentRounds = 0
 	p.everReplied = true
 	p.outstanding = false
 	p.missed = 0
@@ -275,17 +274,20 @@ func (t *Tracker) handleReply(p *path) {
 	if p == n.gossipPath && p.filtered {
 		n.clearFiltered()
 	}
-	p.recordReply(t.now, t.alive(n))
+	if t.alive(n) && t.now >= p.unreliableAt+refutedTime { // without a speaker, nobody may refute
+		p.unreliableAt = 0
+	}
 	for _, requester := range p.requesters {
 		t.sendTo(requester, Notice{Refuted: p.id})
 	}
 	if p.suspectedHere && !p.failed {
-		t.broadcast(Notice{Refuted: p.id})
+		t.broadcast(Notice{Refuted: p.id, From: t.me.Name})
 	}
 	p.indirectPings = 0
 	p.requesters = nil
 	p.suspectedHere = false
 	p.refuted = false
+	p.askedAgainAt = 0
 	if p.stillDown() {
 		t.handlePathBack(p)
 	}
@@ -365,15 +367,14 @@ func (t *Tracker) countMisses(l *link) {
 }
 
 func (t *Tracker) countSilentRound(l *link) {
-	mayBeLate := l == t.own.tunnel && l.silentRounds > 0 && t.now < l.silentSince+tunnelDelay
-	if mayBeLate {
-		return
+	if l.silentRounds == 0 {
+		l.silentSince = t.round.began
 	}
 	l.silentRounds++
-	switch l.silentRounds {
-	case 1:
-		l.silentSince = t.round.began
-	case silentThreshold:
+	if t.now < l.silentSince+t.silence {
+		l.silentRounds = min(l.silentRounds, lateThreshold-1)
+	}
+	if l.silentRounds == lateThreshold {
 		t.changed = true
 	}
 	// This node may be cut off, and may have taken all addresses. It must notice its return before
@@ -387,12 +388,19 @@ func (t *Tracker) countSilentRound(l *link) {
 func (t *Tracker) handleMiss(p *path) {
 	n := p.node
 	p.indirectPings = max(0, p.indirectPings-1)
-	if p.missed == silentThreshold {
+	if p.missed == lateThreshold {
 		t.changed = true
 		t.startFastPingsFor(p)
 	}
-	if p.refuted {
-		p.recordFalseMiss(t.now)
+	switch {
+	case !p.refuted:
+	case !t.mayBeStale(p) && t.now >= p.refutedAt+2*t.interval():
+		p.unreliableAt = t.now
+	case t.mayBeStale(p) && t.now >= p.refutedAt+t.silence:
+		p.askedAgainAt = t.now
+		p.refuted = false
+		p.requesters = nil
+		p.missed = lateThreshold
 	}
 	gossipListsIt := t.alive(n) && n.member
 	if p == n.gossipPath && gossipListsIt && t.now >= p.silentSince+filteredTime+n.details.Tolerance {
@@ -401,16 +409,16 @@ func (t *Tracker) handleMiss(p *path) {
 	}
 	gossipDecides := p.refuted || n.gossipPath.refuted || t.config.Interval == 0
 	if p.suspicionSkipped && !gossipDecides { // the other speakers need their time to refute this path, too
-		p.missed = min(p.missed, silentThreshold)
+		p.missed = min(p.missed, lateThreshold)
 	}
 	p.suspicionSkipped = n.gossipPath.refuted && !p.refuted && !p.failed
 	// After a pause, the node's speaker may run again before gossip lists it.
 	justRefuted := p.refuted && t.now < p.refutedAt+dampedTolerance
 	switch {
-	case p.failed && p.missed >= failThreshold:
+	case p.failed && p.missed >= failThreshold && !t.isLate(p):
 		p.returnedAt = 0
 	case p.failed, gossipListsIt && gossipDecides, justRefuted:
-	case p.missed < failThreshold:
+	case p.missed < failThreshold, t.isLate(p):
 		t.raiseSuspicion(p)
 	case t.now-p.silentSince >= t.failTimeout(p):
 		t.fail(p)
@@ -429,7 +437,8 @@ func (t *Tracker) raiseSuspicion(p *path) {
 		p.suspectedHere = true
 		t.stats.Suspicions++
 	}
-	repeats := p.missed >= silentThreshold && p.missed%2 == 1 && len(t.others) <= fewOthers
+	overdue := p.missed >= lateThreshold && t.now >= p.silentSince+t.silence/4
+	repeats := overdue && p.missed%2 == 1 && len(t.others) <= fewOthers
 	if first || second || repeats {
 		t.broadcast(Notice{Suspect: p.id, From: t.me.Name})
 	}
@@ -455,8 +464,8 @@ func (t *Tracker) fail(p *path) {
 func (t *Tracker) failTimeout(p *path) time.Duration {
 	l, n := p.link, p.node
 	wait := t.tolerance(n)
-	if l.Bonded || p.routed {
-		wait = max(wait, debounceTime)
+	if l.Bonded || p.routed { // a bond needs 100 ms to replace a port
+		wait = max(wait, DefaultTolerance)
 	}
 	if p == n.gossipPath && t.lacksOnlyTunnel(n) {
 		wait = max(wait, t.config.RestartTime)
@@ -465,7 +474,7 @@ func (t *Tracker) failTimeout(p *path) time.Duration {
 	case !t.alive(n), l.nodeRepliedAt >= t.now-t.interval()/2:
 		return wait
 	case !slices.ContainsFunc(l.paths, func(o *path) bool { return o.node != nil && o.node != n && o.canFail() }):
-		return max(wait, debounceTime)
+		return max(wait, DefaultTolerance)
 	case n.member:
 		return Never
 	}
@@ -510,7 +519,7 @@ func (t *Tracker) pingIndirectly(id netip.Addr, requester *node) {
 		p.indirectPings = failThreshold
 		p.suspectedAt = t.now
 		t.round.immediate = true
-		if p.refuted { // the node may have failed since, so start over
+		if p.refuted && !t.mayBeStale(p) { // the node may have failed since, so start over
 			p.refuted = false
 			p.requesters = nil
 			p.missed = 0
@@ -521,20 +530,23 @@ func (t *Tracker) pingIndirectly(id netip.Addr, requester *node) {
 	})
 }
 
+// mayBeStale reports whether a refutation may have waited in a queue while the node died.
+func (t *Tracker) mayBeStale(p *path) bool { return p.askedAgainAt == 0 && t.silence > 0 }
+
 // refute records that a suspect replies to another speaker. The speaker that raised the suspicion
 // tells all others: their pings may be lost, too.
-func (t *Tracker) refute(id netip.Addr) {
+func (t *Tracker) refute(id netip.Addr, toldToAll bool) {
 	t.eachPath(id, func(p *path) {
 		if p.missed+p.indirectPings > 0 && !p.refuted {
 			if p.link == t.own.gossip { // the message has come over this link
-				p.link.silentRounds = 0
+				t.handleLinkWorks(p.link)
 			}
 			p.refuted = true
 			p.refutedAt = t.now
 			p.indirectPings = 0
 			t.changed = true
-			if p.suspectedHere {
-				t.broadcast(Notice{Refuted: id})
+			if p.suspectedHere && !toldToAll {
+				t.broadcast(Notice{Refuted: id, From: t.me.Name})
 			}
 		}
 	})

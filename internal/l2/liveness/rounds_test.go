@@ -12,23 +12,52 @@ func TestTimeOfAFailover(t *testing.T) {
 	const ms = time.Millisecond
 	bond := eth(0, "10.0.0.1/16")
 	bond.Bonded = true
-	metalLB := member("b", "10.0.0.2/16")
+	lan := Links{eth(0, "10.0.0.1/16")}
+	b, c := member("b", "10.0.0.2/16"), member("c", "10.0.0.3/16")
+	metalLB := b
 	metalLB.Metadata = Metadata{}
 	for name, tc := range map[string]struct {
-		*fixture
-		from, to time.Duration
+		events []Event
+		// withoutTolerance is the time with a pause tolerance of 0s.
+		withoutTolerance time.Duration
 	}{
-		"three nodes":            {threeNodes(), 50 * ms, 100 * ms},
-		"a speaker of MetalLB":   {threeNodes(metalLB), 50 * ms, 100 * ms},
-		"a bond":                 {threeNodes(Links{bond}), 240 * ms, 350 * ms},
-		"two nodes":              {newFixture(usual, Links{eth(0, "10.0.0.1/16")}, member("b", "10.0.0.2/16")), 240 * ms, 350 * ms},
-		"nodes with /32":         {newFixture(usual, Links{eth(0, "10.0.0.1/32")}, member("b", "10.0.0.2/32"), member("c", "10.0.0.3/32")), 240 * ms, 350 * ms},
-		"a link that only b has": {threeNodes(member("b", "10.0.0.2/16", "10.244.0.1/32")), 50 * ms, 100 * ms},
-		"the interval is 0":      {newFixture(Config{}, Links{eth(0, "10.0.0.1/16")}, member("b", "10.0.0.2/16"), member("c", "10.0.0.3/16")), 5 * time.Second, 5 * time.Second},
+		"three nodes":            {[]Event{lan, b, c}, 50 * ms},
+		"a speaker of MetalLB":   {[]Event{lan, metalLB, c}, 50 * ms},
+		"a link that only b has": {[]Event{lan, member("b", "10.0.0.2/16", "10.244.0.1/32"), c}, 50 * ms},
+		"a bond":                 {[]Event{Links{bond}, b, c}, 250 * ms},
+		"two nodes":              {[]Event{lan, b}, 250 * ms},
+		"nodes with /32": {
+			[]Event{Links{eth(0, "10.0.0.1/32")}, member("b", "10.0.0.2/32"), member("c", "10.0.0.3/32")},
+			250 * ms,
+		},
 	} {
-		if took := tc.failover(); took < tc.from || took > tc.to {
-			t.Errorf("%s: the failover takes %s, want %s to %s", name, took, tc.from, tc.to)
+		if took := newFixture(usual, tc.events...).failover(); took < 250*ms || took > 350*ms {
+			t.Errorf("%s: the failover takes %s, want 250 to 350 ms", name, took)
 		}
+		f := newFixture(usual, tc.events...)
+		f.tolerate(0, "b")
+		least := tc.withoutTolerance
+		if took := f.failover(); took < least || took > least+min(least, 100*ms) {
+			t.Errorf("%s: without a tolerance, the failover takes %s, want about %s", name, took, least)
+		}
+	}
+	if took := newFixture(Config{}, lan, b, c).failover(); took < 5*time.Second {
+		t.Errorf("with an interval of 0, pings cause a failover after %s", took)
+	}
+}
+
+func TestShortGapsOfThisLinkDoNotRestartATimeout(t *testing.T) {
+	b, c := ip("10.0.0.2"), ip("10.0.0.3")
+	f := threeNodes()
+	f.tolerate(VirtualTolerance, "a", "b", "c")
+	for range 6 {
+		f.silent = []netip.Addr{b, c}
+		f.pass(200 * time.Millisecond)
+		f.silent = []netip.Addr{b}
+		f.pass(50 * time.Millisecond)
+	}
+	if got := f.Status().Silences; len(got) != 1 || got[0].Node != "b" || f.reunions > 0 {
+		t.Errorf("reported %v after %d reunions, want b and none", got, f.reunions)
 	}
 }
 

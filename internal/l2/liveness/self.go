@@ -87,6 +87,7 @@ func (t *Tracker) describeSelf() (r Metadata, d Details, omitted []lb.Network) {
 	d.Starting = !t.start.done
 	d.Lost = d.Lost[:min(len(d.Lost), maxLinks)]
 	d.Links = d.Links[:min(len(d.Links), maxLinks)]
+	d.Tolerance = DefaultTolerance
 	if t.cluster != nil {
 		d.Tolerance = t.cluster.Tolerance
 	}

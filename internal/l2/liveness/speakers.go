@@ -141,7 +141,7 @@ func (t *Tracker) other(name lb.NodeName) *node {
 }
 
 func (t *Tracker) addOther(p Contact) *node {
-	n := &node{Contact: p}
+	n := &node{Contact: p, details: Details{Tolerance: DefaultTolerance}}
 	t.others = slices.Insert(t.others, t.position(p.Name), n)
 	t.own.pathsStale = true
 	t.changed = true
@@ -283,11 +283,15 @@ func (t *Tracker) gossipFails(n *node) bool {
 		return false
 	}
 	othersAreSilentToo := slices.ContainsFunc(l.paths, func(p *path) bool { return p.node != n && p.canFail() })
-	return othersAreSilentToo && n.repliesOnOtherLink(l)
+	return othersAreSilentToo && t.repliesOnOtherLink(n, l)
 }
 
-func (n *node) repliesOnOtherLink(l *link) bool {
-	return slices.ContainsFunc(n.paths, func(p *path) bool { return p.link != l && p.replies() && !p.link.silent() })
+// repliesOnOtherLink needs prompt replies to blame a link. Late ones are enough to keep it cut off.
+func (t *Tracker) repliesOnOtherLink(n *node, l *link) bool {
+	return slices.ContainsFunc(n.paths, func(p *path) bool {
+		replies := p.replies() || l.state == cutOff && p.canFail() && t.isLate(p)
+		return p.link != l && replies && !p.link.silent()
+	})
 }
 
 // limitGrace limits the grace period of a missing speaker once gossip has a chance to find it.

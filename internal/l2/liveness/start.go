@@ -2,12 +2,8 @@ package liveness
 
 import "time"
 
-const (
-	// stateWait limits how long a new speaker waits for the States of the others.
-	stateWait = time.Second
-	// pingWait limits how long it waits for the first reply of a node whose speaker does not run.
-	pingWait = 200 * time.Millisecond
-)
+// stateWait limits how long a new speaker waits for the States of the others.
+const stateWait = time.Second
 
 type start struct {
 	// searchEndedAt is the time at which the first search for the other speakers ended, or 0.
@@ -54,7 +50,7 @@ func (t *Tracker) awaitedUntil(n *node) Time {
 	case t.alive(n) && !n.isMetalLB() && n.lastStateAt == 0:
 		return t.start.searchEndedAt + stateWait
 	case !t.alive(n) && !n.gossipPath.everReplied:
-		return max(n.podSeenAt, t.own.firstLinksAt) + pingWait
+		return max(n.podSeenAt, t.own.firstLinksAt) + DefaultTolerance
 	}
 	return 0
 }

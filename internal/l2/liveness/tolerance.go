@@ -44,6 +44,16 @@ func (t *Tracker) tolerance(n *node) time.Duration {
 	return max(n.details.Tolerance, n.nodeDamping.tolerance(t.now))
 }
 
+func (t *Tracker) updateLeastTolerance() {
+	t.leastTolerance = t.me.details.Tolerance
+	for _, n := range t.others {
+		if !n.dead {
+			t.leastTolerance = min(t.leastTolerance, n.details.Tolerance)
+		}
+	}
+	t.silence = min(t.leastTolerance, DefaultTolerance)
+}
+
 // lacksOnlyTunnel reports whether a node is silent in the tunnel of gossip, but has not failed on
 // Ethernet. A tunnel belongs to a program, which may restart while the node serves its clients. So
 // it gets the same time as a speaker, and no more once the node has lost its clients.

@@ -32,7 +32,7 @@ func TestWhatAFalseAlarmCosts(t *testing.T) {
 	for name, tc := range map[string]struct {
 		hiccups []func(*fixture)
 		later   time.Duration
-		// node and speaker are the tolerances.
+		// node and speaker are the tolerances, if they are raised.
 		node, speaker time.Duration
 	}{
 		"none":                      {},
@@ -45,6 +45,8 @@ func TestWhatAFalseAlarmCosts(t *testing.T) {
 		"of the speaker, a minute ago": {hiccups: []func(*fixture){hiccupOfSpeaker}, later: time.Minute},
 	} {
 		f := threeNodes()
+		tc.node = max(tc.node, DefaultTolerance)
+		tc.speaker = max(tc.speaker, DefaultTolerance)
 		for _, hiccup := range tc.hiccups {
 			hiccup(f)
 		}
@@ -60,7 +62,7 @@ func TestABusyNodeFailsOverAsFastAsAnIdleOne(t *testing.T) {
 	f := threeNodes()
 	hiccupOfSpeaker(f)
 	f.pass(5 * time.Second)
-	if took := f.loseB(); took < 50*time.Millisecond || took > 100*time.Millisecond {
-		t.Errorf("the node counts as failed after %s, want 50 to 100 ms", took)
+	if took := f.loseB(); took < 250*time.Millisecond || took > 350*time.Millisecond {
+		t.Errorf("the node counts as failed after %s, want 250 to 350 ms", took)
 	}
 }

@@ -70,6 +70,10 @@ type Tracker struct {
 	round round
 	// pace spaces the rounds. Finish chooses it in each step.
 	pace pace
+	// leastTolerance is the lowest pause tolerance of all living nodes, as of the last update.
+	leastTolerance time.Duration
+	// silence is how long replies may be late: DefaultTolerance, unless a node asks for less.
+	silence time.Duration
 	// syncDue is the earliest time at which a State may have to be sent, or Never.
 	syncDue Time
 	// view is the result of the last update. Callers hold a pointer to it.
@@ -88,8 +92,6 @@ type Tracker struct {
 type Demand struct {
 	// Pings means that a failure may concern a Service. Otherwise, a resting speaker stops pinging.
 	Pings bool
-	// Owners are the nodes that own addresses. At rest, their second watchers skip no ping.
-	Owners []lb.NodeName
 	// UnnumberedLinks names the links without an address on which this node may have to answer.
 	UnnumberedLinks []string
 	// LastBurstEnds is the time until which this node sends gratuitous frames that move clients.
@@ -141,6 +143,7 @@ func (t *Tracker) UpdateSelf(signs, payload string) Changes {
 	t.own.signs = signs
 	t.own.payload = payload
 	t.updateSelf()
+	t.updateLeastTolerance()
 	t.updateSilences()
 	t.eachLink(func(l *link) { l.chooseWatched(t.now) })
 	t.describeOwnNode()
@@ -164,7 +167,7 @@ func (t *Tracker) Finish(d Demand, next Time) *Actions {
 }
 
 // LinkDetectTime returns how long it takes to notice that a link does not work.
-func (t *Tracker) LinkDetectTime() time.Duration { return silentThreshold * t.interval() }
+func (t *Tracker) LinkDetectTime() time.Duration { return DefaultTolerance + 2*t.interval() }
 
 // recheckAt asks for an update at a time, if that is still to come.
 func (t *Tracker) recheckAt(at Time) {

@@ -174,7 +174,7 @@ func (t *Tracker) downReason(n *node) lb.Reason {
 func (t *Tracker) speakerSilent(n *node) bool {
 	crashed := n.stoppedAt != 0 && !n.hangs
 	stopped := n.leaving || crashed
-	return !t.alive(n) && !stopped && n.gossipPath.replies()
+	return !t.alive(n) && !stopped && (n.gossipPath.replies() || t.isLate(n.gossipPath))
 }
 
 // speakerStalled reports whether a speaker is silent on a node that lives. Without regular pings,

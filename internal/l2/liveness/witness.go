@@ -1,6 +1,7 @@
 package liveness
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -19,15 +20,28 @@ const (
 	minFlapDelay  = 2 * time.Second
 	maxFlapDelay  = 32 * time.Second
 	flapResetTime = 10 * time.Minute
-	// A path that misses refutedPings after another speaker has found its node working is unreliable: a
-	// firewall may limit pings. Its silence supports no report until it has worked for refutedTime.
-	refutedPings = 3
-	refutedTime  = time.Minute
+	// A path that misses pings after a refutation is unreliable, until it has worked for
+	// refutedTime: a firewall may limit pings. Only a longGap on it supports a report.
+	refutedTime = time.Minute
+	// longGap is longer than the gaps of a limit on pings, and shorter than a switch's restart.
+	longGap = 10 * time.Second
 )
+
+// credibility says when this node may report a failure. After a gap, switch ports may return late.
+type credibility struct {
+	// witnessSince is when this node's link became steady, or Never while the fault may be here.
+	witnessSince Time
+	// gapSince is when this node lost its link or half of the nodes, or 0 once they are back.
+	gapSince Time
+	// doubtEnds is when all nodes that work should be back after such a gap.
+	doubtEnds Time
+}
 
 type witnessState struct {
 	// report says that the node is silent, or is back. A new failure clears it.
 	report lb.Silence
+	// reportDue is when a report that is held back may begin, which can be Never. Otherwise, it is 0.
+	reportDue Time
 	// reportEnds is the time until which the report is published.
 	reportEnds Time
 	// incarnation is that of the node's speaker when the report began. If the same one returns, the
@@ -41,42 +55,15 @@ type witnessState struct {
 	lastFailedAt Time
 }
 
-// reliability says whether the silence of a path is evidence against its node.
-type reliability struct {
-	// falseMisses counts the pings in a row that got no reply although the node was known to work.
-	falseMisses int
-	// unreliable is set after refutedPings false misses. A reply resets it once the refutedTime has
-	// passed.
-	unreliable bool
-	// unreliableAt is the time of the last false miss that has set unreliable.
-	unreliableAt Time
-}
-
-func (r *reliability) recordFalseMiss(now Time) {
-	r.falseMisses++
-	if r.falseMisses >= refutedPings {
-		r.unreliable = true
-		r.unreliableAt = now
-	}
-}
-
-// recordReply records a reply. While the node has no speaker, the lack of refutations proves nothing.
-func (r *reliability) recordReply(now Time, speakerRuns bool) {
-	r.falseMisses = 0
-	if speakerRuns && now >= r.unreliableAt+refutedTime {
-		r.unreliable = false
-	}
-}
-
 func (t *Tracker) updateSilences() {
-	t.updateWitnessSince()
+	t.updateCredibility()
 	var all []lb.Silence
 	after := t.position(t.me.Name)
 	closerWitnesses := 0
 	for i := range t.others {
 		n := t.others[(after+i)%len(t.others)]
 		t.updateReport(n, closerWitnesses < witnesses)
-		if t.hasReport(n) {
+		if t.now < n.reportEnds && (n.gossipPath.stillDown() || n.report.Over) {
 			all = append(all, n.report)
 			t.recheckAt(n.reportEnds)
 		}
@@ -90,24 +77,25 @@ func (t *Tracker) updateSilences() {
 	t.own.silences = all
 }
 
-// updateWitnessSince disqualifies this node as a witness while the fault may be here.
-func (t *Tracker) updateWitnessSince() {
-	l := t.own.gossip
-	if l == nil || l.suspect || l.silent() {
-		t.own.witnessSince = Never
-		return
+func (t *Tracker) updateCredibility() {
+	c := &t.own.credibility
+	l := cmp.Or(t.own.gossip, t.own.tunnel)
+	linkWorks := !l.suspect && !l.silent()
+	c.witnessSince = min(c.witnessSince, max(t.now, l.until))
+	if !linkWorks || t.halfFailed(t.justFailed) {
+		c.witnessSince = Never
 	}
-	for _, n := range t.others {
-		if t.justFailed(n) {
-			t.recheckAt(n.gossipPath.failedAt + reportTime)
+	switch {
+	case !linkWorks || t.halfFailed(func(n *node) bool { return n.gossipPath.stillDown() }):
+		c.gapSince = cmp.Or(c.gapSince, t.now)
+	case c.gapSince != 0:
+		wait := holdDownTime
+		if t.now >= c.gapSince+longGap {
+			wait = switchTime
 		}
+		c.doubtEnds = max(c.doubtEnds, t.now+wait)
+		c.gapSince = 0
 	}
-	somebodyReplies := slices.ContainsFunc(l.paths, (*path).replies)
-	if t.halfFailed() || !somebodyReplies {
-		t.own.witnessSince = Never
-		return
-	}
-	t.own.witnessSince = min(t.own.witnessSince, max(t.now, l.until))
 }
 
 // justFailed reports whether a node has failed within the reportTime, and is still silent.
@@ -115,12 +103,12 @@ func (t *Tracker) justFailed(n *node) bool {
 	return n.gossipPath.stillDown() && t.now < n.gossipPath.failedAt+reportTime
 }
 
-// halfFailed reports whether this node may have just ended up in the minority of a partition.
-func (t *Tracker) halfFailed() bool {
+// halfFailed reports whether this node may be in the minority of a partition.
+func (t *Tracker) halfFailed(hasFailed func(*node) bool) bool {
 	nodes, failed := 1, 0
 	for _, n := range t.others {
 		switch {
-		case t.justFailed(n):
+		case hasFailed(n):
 			nodes++
 			failed++
 		case n.gossipPath.canFail():
@@ -137,14 +125,14 @@ func (t *Tracker) updateReport(n *node, isWitness bool) {
 		if t.now >= n.lastFailedAt+flapResetTime {
 			n.flapDelay = 0
 		}
-		n.lastFailedAt = p.failedAt
-		n.report = lb.Silence{}
-		n.reportEnds = 0
+		n.witnessState = witnessState{lastFailedAt: p.failedAt, flapDelay: n.flapDelay}
 	}
+	t.recheckAt(p.failedAt + reportTime)
+	isPending := n.reportDue != 0 || t.now < n.reportEnds
 	reported := n.report.Node != ""
 	sameSpeakerIsBack := !p.failed && n.lastStateAt > n.lastFailedAt && n.meta.Incarnation == n.incarnation
 	switch {
-	case !reported && isWitness && t.justFailed(n):
+	case p.stillDown() && isPending, !reported && isWitness && t.justFailed(n):
 		t.reportSilence(n)
 	case reported && !n.report.Over && sameSpeakerIsBack:
 		n.report = lb.Silence{Node: n.Name, Over: true}
@@ -153,41 +141,48 @@ func (t *Tracker) updateReport(n *node, isWitness bool) {
 	}
 }
 
-// reportSilence begins a report, if the silence is credible and has lasted long enough.
+// reportSilence begins a report, or holds it back. It logs the first reason for that.
 func (t *Tracker) reportSilence(n *node) {
-	p := n.gossipPath
-	credible := p.failedAt >= t.own.witnessSince && !p.unreliable
-	if !credible || !t.podsUnreachable(n) {
-		return
-	}
-	begins := p.failedAt + n.flapDelay
-	ends := p.failedAt + reportTime
-	t.recheckAt(begins)
-	t.recheckAt(ends)
-	if t.now >= begins {
+	due, reason := t.earliestReport(n)
+	somebodyReplies := slices.ContainsFunc(t.own.gossip.paths, (*path).replies)
+	switch {
+	case !t.podsUnreachable(n):
+	case t.now < due:
+		if n.reportDue == 0 {
+			t.note("pods of a silent node stay for now: "+reason, n.Name, t.own.gossip.Name)
+		}
+		n.reportDue = due
+		n.reportEnds = 0
+		t.recheckAt(due)
+	case n.reportEnds == 0 && somebodyReplies:
 		n.report = lb.Silence{Node: n.Name, For: t.now - n.failedSince}
-		n.reportEnds = ends
+		n.reportDue = 0
+		n.reportEnds = t.now + reportTime
 		n.incarnation = n.meta.Incarnation
 	}
 }
 
-// reportNeedsPings reports whether the silence of a node is reported, or will be after its delay.
-// Its first reply has to end the report, or to prevent it.
-func (n *node) reportNeedsPings(now Time) bool {
-	delayed := n.gossipPath.stillDown() && now < n.gossipPath.failedAt+n.flapDelay
-	reported := now < n.reportEnds && !n.report.Over
-	return delayed || reported
+// earliestReport returns when the failure of a node may be reported, and why not sooner.
+func (t *Tracker) earliestReport(n *node) (Time, string) {
+	p := n.gossipPath
+	unwitnessed := p.failedAt < t.own.witnessSince
+	switch {
+	case unwitnessed && t.own.gapSince != 0:
+		return Never, "this node may be cut off itself, or has just returned"
+	case unwitnessed && t.now < t.own.doubtEnds:
+		return t.own.doubtEnds, "its switch port may return later than this one"
+	case p.unreliableAt != 0:
+		return max(p.failedAt, p.silentSince) + max(longGap, n.flapDelay), "it has dropped pings before"
+	}
+	return p.failedAt + n.flapDelay, "it has returned without a reboot before"
 }
 
-// hasReport reports whether Status.Silences lists a node, as silent or as back.
-func (t *Tracker) hasReport(n *node) bool {
-	switch {
-	case t.now >= n.reportEnds:
-		return false
-	case n.gossipPath.stillDown():
-		return n.gossipPath.failedAt >= t.own.witnessSince
-	}
-	return n.report.Over
+// reportNeedsPings reports whether the silence of a node is reported, or will be after a delay.
+// Its first reply has to end the report, or to prevent it.
+func (n *node) reportNeedsPings(now Time) bool {
+	delayed := n.gossipPath.stillDown() && now < n.reportDue && n.reportDue != Never
+	reported := now < n.reportEnds && !n.report.Over
+	return delayed || reported
 }
 
 // podsUnreachable reports whether the failure of a node's gossip address cuts off its pods. Gossip

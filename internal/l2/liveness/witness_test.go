@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -45,7 +46,7 @@ func TestASpeakerThatMayBeCutOffReportsNobody(t *testing.T) {
 
 // Node b replies to only some pings for a while, and the other speakers say that it works. Then its
 // speaker restarts, and cannot say so any more.
-func TestAPathThatWasRefutedSupportsNoReport(t *testing.T) {
+func TestAPathThatWasRefutedDelaysItsReport(t *testing.T) {
 	b := ip("10.0.0.2")
 	for name, tc := range map[string]struct {
 		// limited is how long b drops pings after a refutation. "calm" passes before the restart,
@@ -53,9 +54,9 @@ func TestAPathThatWasRefutedSupportsNoReport(t *testing.T) {
 		limited, calm, absent time.Duration
 		reports               int
 	}{
-		"it limits pings":            {limited: 200 * time.Millisecond},
-		"its speaker stays away":     {limited: 200 * time.Millisecond, absent: 2 * refutedTime},
-		"it has stopped doing that":  {limited: 200 * time.Millisecond, calm: 2 * refutedTime, reports: 1},
+		"it limits pings":            {limited: 800 * time.Millisecond},
+		"its speaker stays away":     {limited: 800 * time.Millisecond, absent: 2 * refutedTime},
+		"it has stopped doing that":  {limited: 800 * time.Millisecond, calm: 2 * refutedTime, reports: 1},
 		"only a single ping is lost": {reports: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -65,7 +66,9 @@ func TestAPathThatWasRefutedSupportsNoReport(t *testing.T) {
 				f.pass(time.Millisecond)
 			}
 			f.step(Notice{Refuted: b})
-			f.pass(tc.limited)
+			f.pass(tc.limited / 2)
+			f.step(Notice{Refuted: b})
+			f.pass(tc.limited / 2)
 			f.silent = nil
 			f.pass(100*time.Millisecond + tc.calm)
 			f.step(Notice{Leaving: "b", Restarts: true})
@@ -75,7 +78,38 @@ func TestAPathThatWasRefutedSupportsNoReport(t *testing.T) {
 			if got := f.Status().Silences; len(got) != tc.reports {
 				t.Errorf("reported %v, want %d reports", got, tc.reports)
 			}
+			f.pass(longGap)
+			if got := f.Status().Silences; len(got) != 1 {
+				t.Errorf("reported %v after a long silence, want b", got)
+			}
 		})
+	}
+}
+
+func TestAReportWaitsAfterAGapOfThisLink(t *testing.T) {
+	b, c := ip("10.0.0.2"), ip("10.0.0.3")
+	for gap, wait := range map[time.Duration]time.Duration{
+		2 * time.Second:  holdDownTime,
+		30 * time.Second: switchTime,
+	} {
+		f := threeNodes()
+		f.silent = []netip.Addr{b, c}
+		f.pass(time.Second)
+		f.step(Gone{Name: "b"}, Gone{Name: "c"})
+		f.pass(gap - time.Second)
+		f.silent = []netip.Addr{b}
+		f.step(member("c", "10.0.0.3/16"))
+		f.pass(wait)
+		early := f.Status().Silences
+		f.pass(2 * time.Second)
+		if late := f.Status().Silences; len(early) != 0 || len(late) != 1 {
+			t.Errorf("after a gap of %s: reported %v and then %v, want b only then", gap, early, late)
+		}
+		isOther := func(n Note) bool { return n.Node != "b" || !strings.HasPrefix(n.Text, "pods") }
+		reasons := slices.DeleteFunc(f.notes, isOther)
+		if len(reasons) != 1 {
+			t.Errorf("after a gap of %s: logged %v, want one reason", gap, reasons)
+		}
 	}
 }
 
@@ -85,7 +119,7 @@ func TestANodeWithoutItsTunnelIsReportedDespiteHiccups(t *testing.T) {
 	f := newFixture(usual, Links{eth(1, "10.1.0.1/16")}, b, c)
 	lost := []netip.Addr{b.Addr.Addr()}
 	f.silent = lost
-	f.step(Cluster{Nodes: []lb.Node{{Name: "a"}, {Name: "b", Addresses: lost}, {Name: "c"}}})
+	f.step(Cluster{Tolerance: DefaultTolerance, Nodes: []lb.Node{{Name: "a"}, {Name: "b", Addresses: lost}, {Name: "c"}}})
 	f.pass(2 * time.Second)
 	f.step(Gone{Name: "b"})
 	for range 4 {
@@ -93,7 +127,7 @@ func TestANodeWithoutItsTunnelIsReportedDespiteHiccups(t *testing.T) {
 			t.Fatalf("reported %v within the restart time", got)
 		}
 		f.silent = []netip.Addr{b.Addr.Addr(), c.Addr.Addr()}
-		f.pass(250 * time.Millisecond)
+		f.pass(500 * time.Millisecond)
 		f.silent = lost
 		f.pass(8 * time.Second)
 	}
@@ -115,7 +149,7 @@ func TestShortGapsInATunnelPreventNoReport(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(usual, Links{eth(1, "10.1.0.1/16")}, b, c)
-			f.step(Cluster{Nodes: []lb.Node{{Name: "a"}, {Name: "b", Addresses: tunnel}, {Name: "c"}}})
+			f.step(Cluster{Tolerance: DefaultTolerance, Nodes: []lb.Node{{Name: "a"}, {Name: "b", Addresses: tunnel}, {Name: "c"}}})
 			f.silent = tc.lost
 			f.step(Gone{Name: "b"})
 			for end := f.now + tc.within; f.now < end; {

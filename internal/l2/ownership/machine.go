@@ -190,9 +190,6 @@ func (m *Machine) updateGrades() (matters bool) {
 func (m *Machine) updateDemand() {
 	catchesUp := grading.LacksAPI(m.nodes.Self) || grading.API(m.nodes.Self) == fitness.Recovered
 	m.demand.Pings = len(m.services.list) > 0 || catchesUp
-	if len(m.out.Verdicts) > 0 {
-		m.demand.Owners = m.services.owners()
-	}
 }
 
 // recheckAt lets update run again at a time, if that is still to come.

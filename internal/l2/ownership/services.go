@@ -118,16 +118,6 @@ func (all *services) enqueueAll() {
 	}
 }
 
-// owners returns the nodes that own an address, in any order.
-func (all *services) owners() (out []lb.NodeName) {
-	for name, owned := range all.byOwner {
-		if name != "" && len(owned) > 0 {
-			out = append(out, name)
-		}
-	}
-	return out
-}
-
 // replan makes a new planner, and queues the Services that it may decide differently. If nodes have
 // only lost something, these are the Services whose addresses they own or hold.
 func (m *Machine) replan(changed []lb.NodeName, electAll bool) {

@@ -47,7 +47,7 @@
 //
 // # What is simulated
 //
-// Switches, packet loss, delays, memberlist, the API server, the rules of kube-proxy, the pod
+// Switches, packet loss, queues, memberlist, the API server, the rules of kube-proxy, the pod
 // network, the checks of a speaker with the real [fitness.Sensor], other machines, the sockets of
 // package responder, and the clients: a Linux host that checks its cache with unicast requests, and
 // a router that never does. A connection exists only in the connection tracking of one node, so it
@@ -65,6 +65,7 @@
 //	faults.go         What can happen to nodes, networks, speakers and the configuration?
 //	programfaults.go  What can happen to kube-proxy, the API server, the pod network and pods?
 //	world.go          How does time pass, and which frames get through?
+//	queues.go         How long do they wait on a busy link?
 //	addresses.go      Who has which address?
 //	forwarding.go     Does a node bring packets to the pods?
 //	speaker.go        How does a speaker start, step and stop?

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -77,8 +78,8 @@ func (w *world) hasClients(n *node, s *service) bool {
 }
 
 // promise returns the time within which the clients have to leave a node. It is longer with a pause
-// tolerance, with fewer than two other nodes to compare, and if a port fails whose pings are ARP
-// frames.
+// tolerance, with fewer than two other nodes to compare, on busy links, and if a port fails whose
+// pings are ARP frames.
 func (w *world) promise(n *node, f Fault) time.Duration {
 	others := 0
 	tolerance := w.Tolerance
@@ -90,15 +91,15 @@ func (w *world) promise(n *node, f Fault) time.Duration {
 	}
 	limit := 130 * ms
 	switch {
-	case tolerance > 0:
-		limit = tolerance + 400*ms
-	case others < 2:
+	case tolerance > liveness.DefaultTolerance:
+		limit = tolerance + 300*ms
+	case tolerance > 0, others < 2:
 		limit = 400 * ms
 	}
 	if f.Kind != PowerCut && w.pingsByARP() {
 		limit += lb.ARPPingPause + 300*ms
 	}
-	return limit
+	return limit + w.allowance()
 }
 
 func (w *world) pingsByARP() bool { return !w.hasAddress(w.clientLink()) && !w.IPv6 }

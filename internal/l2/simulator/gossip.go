@@ -151,13 +151,9 @@ func (w *world) search(s *speaker) {
 // gossipFor carries out the actions that need gossip.
 func (w *world) gossipFor(s *speaker, a *ownership.Actions) {
 	for _, p := range a.SpeakerProbes {
-		if !w.talks(s, w.named(p.Name)) {
-			continue
-		}
-		lost := w.drawLoss()
-		if !lost {
-			s.inbox = append(s.inbox, liveness.Pong(p.Name))
-		}
+		n := w.named(p.Name)
+		answers := func() bool { return w.talks(s, n) }
+		w.roundTrip(s.node, n, answers, func() { s.inbox = append(s.inbox, liveness.Pong(p.Name)) })
 	}
 	if a.Publish != nil {
 		s.report = *a.Publish
@@ -209,6 +205,11 @@ func (w *world) send(from *speaker, n *node, m ownership.Message) {
 	case lost:
 		return
 	}
+	if usesTCP { // the handshake
+		delay += w.queueDelay(n, delay)
+		delay += w.queueDelay(from.node, delay)
+	}
+	delay += w.queueDelay(n, delay)
 	mac := from.node.ports[w.clientLink()].mac
 	w.after(delay, func() {
 		if m.State != nil && m.State.Links != nil && to.toldMACs[from.node.index] != mac {

@@ -15,8 +15,6 @@ var knownFailures = map[failure]string{
 		"its node, so clients move away and back, which breaks connections that are 0.2 s old.",
 	{seed: 781005294, invariant: 10}: "Pings between two nodes are dropped in a network that loses " +
 		"packets, and both nodes still answer for an address after 9 s.",
-	{seed: 782003792, invariant: 1}: "Beside older speakers, on an interface without an address, " +
-		"the failover after a power cut takes 270 ms instead of 130 ms.",
 }
 
 func isKnownFailure(s Scenario, v *Violation) bool {

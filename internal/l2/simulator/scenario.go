@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/herald-lb/herald/internal/l2/liveness"
 )
 
 // Topology says where the clients are. Gossip and the API server are always on eth0.
@@ -41,6 +43,10 @@ type Scenario struct {
 	Lossy bool
 	// Tolerance is the pause tolerance of all nodes.
 	Tolerance time.Duration
+	// Queues make links busy.
+	Queues []Queue `json:",omitempty"`
+	// Punctual means that timers are never late, also while nothing happens.
+	Punctual bool `json:",omitempty"`
 	// Old is the number of nodes that start with an older speaker. A restart upgrades them.
 	Old int
 	// Faults are injected at their times, and may overlap.
@@ -110,8 +116,9 @@ type Fault struct {
 func Generate(seed uint64) Scenario {
 	r := rand.New(rand.NewPCG(seed, 0))
 	s := Scenario{Seed: seed, Nodes: 2 + r.IntN(4), Topology: Topology(r.IntN(4) % 3), Gateway: r.IntN(2) == 0, Lossy: r.IntN(16) == 0}
+	s.Tolerance = liveness.DefaultTolerance
 	if r.IntN(4) == 0 {
-		s.Tolerance = time.Second
+		s.Tolerance = liveness.VirtualTolerance
 	}
 	if r.IntN(8) == 0 {
 		s.Old = 1 + r.IntN(s.Nodes)
@@ -132,6 +139,16 @@ func Generate(seed uint64) Scenario {
 		s.separateFaults()
 	case 2:
 		s.prolongLastFaults()
+	}
+	switch draw := r.IntN(32); {
+	case draw < 4:
+		s.Tolerance = 0
+	case draw < 10:
+		s.Queues = drawQueues(r, s.Nodes)
+	case draw == 10:
+		s.Queues = drawQueues(r, s.Nodes)
+		s.Faults = nil
+		s.Punctual = true
 	}
 	return s
 }
@@ -256,7 +273,8 @@ func (s Scenario) smaller() (out []Scenario) {
 	with(s.Several != OneAddressEach, func(o *Scenario) { o.Several = OneAddressEach })
 	with(s.LongDrain, func(o *Scenario) { o.LongDrain = false })
 	with(s.Old > 0, func(o *Scenario) { o.Old = 0 })
-	with(s.Tolerance > 0, func(o *Scenario) { o.Tolerance = 0 })
+	with(s.Queues != nil, func(o *Scenario) { o.Queues = nil })
+	with(s.Tolerance != liveness.DefaultTolerance, func(o *Scenario) { o.Tolerance = liveness.DefaultTolerance })
 	with(s.Topology != OneNetwork, func(o *Scenario) { o.Topology = OneNetwork })
 	with(s.Nodes > 2, func(o *Scenario) { o.Nodes-- })
 	return out
@@ -267,6 +285,9 @@ func Story(s Scenario) string {
 	var story strings.Builder
 	fmt.Fprintf(&story, "seed %d: %d nodes (%d with an old speaker), %s, nodes ping the router: %t, packet loss: %t, pause tolerance: %s\n",
 		s.Seed, s.Nodes, min(s.Old, s.Nodes), s.Topology, s.Gateway, s.Lossy, s.Tolerance)
+	for _, q := range s.Queues {
+		fmt.Fprintf(&story, "queue: %+v\n", q)
+	}
 	if v := newWorld(s, &story).run(); v != nil {
 		fmt.Fprintln(&story, v)
 	}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/herald-lb/herald/internal/l2/liveness"
 )
 
 const second = time.Second
@@ -59,6 +61,7 @@ func replay(t *testing.T, s Scenario, allowed ...string) {
 	var tally Tally
 	s.Nodes = cmp.Or(s.Nodes, 3)
 	s.AsOneFault = true
+	s.Tolerance = cmp.Or(s.Tolerance, liveness.DefaultTolerance)
 	gateway := s.Gateway
 	for s.Seed = range seeds(24, 8) {
 		s.Gateway = gateway || s.Seed%2 == 0
@@ -85,12 +88,14 @@ func TestHarmlessFaultsBreakNoConnection(t *testing.T) {
 		"one node loses the API server":     {Faults: []Fault{{3 * second, 30 * second, APILost, 0, one}}},
 		"all nodes lose the API server":     {Faults: []Fault{{3 * second, 30 * second, APILost, 0, all}}},
 		"a virtual machine pauses":          {Tolerance: second, Faults: []Fault{{3 * second, 500 * ms, Pause, 0, 0}}},
+		"a port drops all for 0.2 s":        {Faults: []Fault{{3 * second, 200 * ms, PortBlocked, 0, 0}}},
 		"the network of gossip fails":       {Topology: TwoNetworks, Faults: []Fault{{3 * second, 12 * second, SwitchFails, 0, 0}}},
 		"a pod is added without kube-proxy": {Faults: []Fault{{3 * second, 40 * second, ProxyStops, 0, 0}, {12 * second, 0, PodAdded, 1, 0}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s.Nodes = 3
 			s.LongDrain = true
+			s.Tolerance = cmp.Or(s.Tolerance, liveness.DefaultTolerance)
 			for s.Seed = range seeds(24, 8) {
 				w := newWorld(s, nil)
 				w.runWhile(func() bool { return w.now < ready+50*second })

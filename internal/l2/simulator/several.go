@@ -35,7 +35,7 @@ func (s Scenario) WithSeveralAddresses() Scenario {
 	s.Several = SeveralForCluster + Several(r.IntN(2))
 	s.SpareFirst = r.IntN(2) == 0
 	s.Faults = slices.Clone(s.Faults)
-	for range r.IntN(4) {
+	for range min(r.IntN(4), len(s.Faults)) {
 		i := r.IntN(len(s.Faults))
 		s.Faults = slices.Insert(s.Faults, i, Fault{At: s.Faults[i].At - between(r, 0, 3*time.Second).Round(ms), Kind: AddressToggled})
 		s.Faults[i].At = max(0, s.Faults[i].At)

@@ -196,13 +196,7 @@ func (w *world) step(s *speaker) {
 	}
 	w.lookOut(s, a)
 	for _, to := range a.Pings {
-		if !w.answersPing(n, to) {
-			continue
-		}
-		lost := w.drawLoss()
-		if !lost {
-			s.replies = append(s.replies, to)
-		}
+		w.ping(s, to)
 	}
 	for _, q := range a.AskProxies {
 		w.askProxy(s, w.named(q.Node))
@@ -219,8 +213,9 @@ func (w *world) step(s *speaker) {
 	}
 	s.next = min(a.Next, w.now+time.Hour) + n.clockBehind
 	s.wake = s.next
-	if s.next > w.now && len(a.Pings) == 0 && w.now >= s.busyUntil {
-		s.wake = max(s.next, w.now+lateness(w.now-w.changedAt))
+	punctual := w.Punctual || w.now < s.busyUntil
+	if s.next > w.now && len(a.Pings) == 0 && !punctual {
+		s.wake = max(s.next, w.now+lateness(w.now-w.changedAt-w.Tolerance-w.allowance()))
 	}
 }
 
@@ -247,7 +242,7 @@ func (w *world) tellActions(n *node, a *ownership.Actions) {
 }
 
 // lateness returns the shortest pause of a speaker, depending on the time since the last change of
-// the world.
+// the world could be noticed.
 func lateness(calm time.Duration) time.Duration {
 	switch {
 	case calm < 150*ms:

@@ -252,16 +252,24 @@ func (w *world) connected(a, b *node, link int) bool {
 // reachesHosts reports whether frames pass between a node and the clients or the API server.
 func (w *world) reachesHosts(n *node, link int) bool { return w.onSwitch(n, link) && !n.behindUplink }
 
-// answersPing reports whether a ping gets an answer, unless a frame is lost.
-func (w *world) answersPing(from *node, to liveness.Target) bool {
+// pinged returns the link of a ping, and its node. That is nil for a host.
+func (w *world) pinged(to liveness.Target) (int, *node) {
 	link, host := partsOf(to.Addr)
 	if to.Link != 0 {
 		link = to.Link - 1
 	}
 	if host == routerHost {
+		return link, nil
+	}
+	return link, w.nodes[host-firstNodeHost]
+}
+
+// answersPing reports whether a ping gets an answer, unless a frame is lost.
+func (w *world) answersPing(from *node, to liveness.Target) bool {
+	link, n := w.pinged(to)
+	if n == nil {
 		return w.reachesHosts(from, link)
 	}
-	n := w.nodes[host-firstNodeHost]
 	if to.MAC != (lb.MAC{}) && to.MAC != n.ports[link].mac || w.dropsPings(from, n) {
 		return false
 	}

@@ -35,7 +35,8 @@ type PauseTolerance struct {
 // NewPauseTolerance reads the network cards from sysfs, which is in the directory "sys". "flag" is
 // nil if the cards decide.
 func NewPauseTolerance(node lb.NodeName, flag *time.Duration, sys string, r *reporter.Reporter) *PauseTolerance {
-	p := &PauseTolerance{reporter: r, node: node, sys: sys, origin: steadyOrigin}
+	p := &PauseTolerance{reporter: r, node: node, sys: sys}
+	p.fallback, p.origin = liveness.DefaultTolerance, steadyOrigin
 	card, driver := link.Paravirtual(sys)
 	switch {
 	case flag != nil:
@@ -64,7 +65,7 @@ func (p *PauseTolerance) followLink(node lb.Node, links []lb.Link) {
 			p.fallback, p.origin = unsteadyTolerance, l.Name+" is wireless or a tunnel"
 			return
 		}
-		p.fallback, p.origin = 0, steadyOrigin
+		p.fallback, p.origin = liveness.DefaultTolerance, steadyOrigin
 	}
 }
 

@@ -16,6 +16,8 @@ import (
 	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
 
+const steady = 250 * time.Millisecond
+
 func TestPauseTolerance(t *testing.T) {
 	for name, tc := range map[string]struct {
 		driver     string
@@ -24,7 +26,7 @@ func TestPauseTolerance(t *testing.T) {
 		want       time.Duration
 		problem    string
 	}{
-		"a real network card":         {driver: "e1000e"},
+		"a real network card":         {driver: "e1000e", want: steady},
 		"KVM":                         {driver: "virtio_net", want: time.Second},
 		"VMware":                      {driver: "vmxnet3", want: time.Second},
 		"Hyper-V":                     {driver: "hv_netvsc", want: time.Second},
@@ -33,7 +35,7 @@ func TestPauseTolerance(t *testing.T) {
 		"the annotation":              {driver: "e1000e", flag: new(2 * time.Second), annotation: " 3s\n", want: 3 * time.Second},
 		"the annotation turns it off": {driver: "virtio_net", annotation: "0"},
 		"a number":                    {"virtio_net", nil, "2", time.Second, `Node node-a: annotation metallb.io/pause-tolerance: "2" is not a duration from 0s to 30s`},
-		"too long":                    {"e1000e", nil, "1h", 0, `"1h" is not a duration from 0s to 30s; the tolerance stays 0s`},
+		"too long":                    {"e1000e", nil, "1h", steady, `"1h" is not a duration from 0s to 30s; the tolerance stays 250ms`},
 	} {
 		sys := t.TempDir()
 		var events speakertest.NodeEvents
@@ -67,7 +69,10 @@ func TestWiFiAndTunnelsHaveATolerance(t *testing.T) {
 	}
 	own, other := netip.MustParsePrefix("192.0.2.1/24"), netip.MustParsePrefix("100.64.0.1/32")
 	nodes := []lb.Node{{Name: "node-a", Addresses: []netip.Addr{own.Addr()}}}
-	for name, want := range map[string]time.Duration{"eth0": 0, "br0": 0, "wlan0": time.Second, "tailscale0": time.Second, "zt0": time.Second, "wlan0.7": time.Second} {
+	for name, want := range map[string]time.Duration{
+		"eth0": steady, "br0": steady,
+		"wlan0": time.Second, "tailscale0": time.Second, "zt0": time.Second, "wlan0.7": time.Second,
+	} {
 		r := newReporter(speakertest.Events{})
 		links := []lb.Link{{Name: "tailscale0", Addrs: []netip.Prefix{other}}, {Name: name, Addrs: []netip.Prefix{own}}}
 		automatic := NewPauseTolerance("node-a", nil, sys, r)
