@@ -43,7 +43,7 @@
 //	make prices SEEDS=5000
 //	make record-prices
 //
-// One core runs about 3,000 seeds a minute.
+// One core runs about 600 seeds a minute. Those with queues take the longest.
 //
 // # What is simulated
 //

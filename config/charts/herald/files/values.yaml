@@ -280,7 +280,7 @@ speaker:
   # Seconds between repeated ARP and NDP announcements of each address. Empty or 0 means 60.
   gratuitousARPInterval: null
   # How long the other nodes wait for a silent node before they take its addresses, from 0s to 30s. Empty or "auto" means 1s on virtual
-  # machines, on Wi-Fi and in tunnels, and 0s on other nodes. The Node annotation metallb.io/pause-tolerance takes precedence.
+  # machines, on Wi-Fi and in tunnels, and 250ms on other nodes. The Node annotation metallb.io/pause-tolerance takes precedence.
   pauseTolerance: ""
   # The most unrequested ARP and NDP frames that a speaker sends on an interface in any second, for switches with ARP inspection: at least 4.
   # A failover and many new Services then take longer. With 0, these have no limit, and everything else stays within 10.
