@@ -43,6 +43,8 @@ type options struct {
 	webhook        webhookOptions
 	statusPage     bool
 	removeDeadPods bool
+	// removeDeadBackends extends that to the backends of routes, and to Services that opt in.
+	removeDeadBackends bool
 	// protectAPIAddress stops the assignment of addresses while the controller cannot know the
 	// address of the API server.
 	protectAPIAddress bool
@@ -77,6 +79,8 @@ func parseOptions(args []string) (options, error) {
 	fs.BoolVar(&o.webhook.HTTP2, "webhook-http2", false, "enable HTTP/2 for the webhook")
 	fs.StringVar(&o.webhook.ClientCA, "webhook-client-ca", "", "file with CA certificates; the webhook reviews changes only for clients with a certificate signed by one of these CAs (default: for all clients)")
 	fs.BoolVar(&o.statusPage, "status-page", false, "serve a web page with the state of Herald at /herald/ on the metrics port; clients need the RBAC verb get for this path and its subpaths")
+	fs.BoolVar(&o.removeDeadBackends, "remove-dead-backends", true, "with --remove-dead-pods, also mark the pods of Services "+
+		"that an Ingress, HTTPRoute or GRPCRoute names, or that have the annotation metallb.io/remove-dead-pods=true")
 	fs.BoolVar(&o.removeDeadPods, "remove-dead-pods", true, "mark the pods behind LoadBalancer Services as not ready as soon as the speakers lose their node; needs the ClusterRole dead-pods and its admission policies")
 	fs.BoolVar(&o.protectAPIAddress, "protect-api-server-address", true, "assign no new addresses while the controller may not watch the pods in kube-system, which show the address that Herald provides for the API server")
 	switch err := process.Parse(fs, args); {

@@ -24,7 +24,8 @@ func defaults() options {
 		grace:       time.Minute,
 		reuseDelay:  5 * time.Minute,
 		quarantine:  10 * time.Minute,
-		webhookMode: "enabled", removeDeadPods: true, protectAPIAddress: true, passwordRole: "metallb-bgp-passwords",
+		webhookMode: "enabled", removeDeadPods: true, removeDeadBackends: true,
+		protectAPIAddress: true, passwordRole: "metallb-bgp-passwords",
 		webhook: webhookOptions{
 			ServerOptions: webhook.ServerOptions{CertDir: "/tmp/k8s-webhook-server/serving-certs"},
 			service:       "metallb-webhook-service", secret: "metallb-webhook-cert", configuration: "metallb-webhook-configuration",
@@ -68,6 +69,7 @@ func TestOptions(t *testing.T) {
 				"--tls-cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", "--metrics-cert-dir=/metrics",
 				"--lease-duration=15s", "--lease-renew-deadline=10s", "--lease-retry-period=2s",
 				"--pool-grace-period=0s", "--address-reuse-delay=1h", "--status-page", "--remove-dead-pods=false",
+				"--remove-dead-backends=false",
 			},
 			func(o *options) {
 				o.Flags = process.Flags{
@@ -76,6 +78,7 @@ func TestOptions(t *testing.T) {
 				}
 				o.lease = leader.Terms{Duration: 15 * time.Second, RenewDeadline: 10 * time.Second, RetryPeriod: 2 * time.Second}
 				o.grace, o.reuseDelay, o.statusPage, o.removeDeadPods = 0, time.Hour, true, false
+				o.removeDeadBackends = false
 				o.memberlistSecret, o.deployment, o.webhookMode = "memberlist", "controller", "disabled"
 				o.webhook = webhookOptions{
 					ServerOptions:       webhook.ServerOptions{CertDir: "/certs", HTTP2: true, ClientCA: "/ca.crt"},

@@ -8,6 +8,7 @@ import (
 
 	"github.com/go-kit/log"
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/client-go/kubernetes/typed/networking/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
@@ -54,7 +55,10 @@ func (w *wiring) addLoops(ctx context.Context, elector *leader.Elector) error {
 	policies := w.newPolicies()
 	probes := &probe.Survey{}
 	assignments := allocator.New(allocator.Options{Grace: o.grace, ReuseDelay: o.reuseDelay, Quarantine: o.quarantine, CanProbe: probes.CanProbe})
-	detector := w.newDetector(policies, assignments.IsLoaded)
+	detector, err := w.newDetector(policies, assignments.IsLoaded)
+	if err != nil {
+		return err
+	}
 	serviceWriter := services.NewWriter(services.Options{
 		Logger: w.logger, Cache: mgr.GetClient(), API: w.direct, Statuses: statuses, Events: w.events,
 		Updates: w.updates, Waits: herald.NewAssignments(metrics.Registry),
@@ -117,7 +121,7 @@ func (w *wiring) newPolicies() *guards.Policies {
 	})
 }
 
-func (w *wiring) newDetector(policies *guards.Policies, leads func() bool) *nodefailure.Detector {
+func (w *wiring) newDetector(policies *guards.Policies, leads func() bool) (*nodefailure.Detector, error) {
 	o := nodefailure.Options{
 		Logger: w.logger, API: w.direct, Cache: w.manager.GetCache(), Informers: w.manager.GetCache(),
 		Namespace: w.options.Namespace, Class: w.options.LoadBalancerClass, Leads: leads, ServerLeft: w.options.ServerLeft,
@@ -127,5 +131,12 @@ func (w *wiring) newDetector(policies *guards.Policies, leads func() bool) *node
 			Events: w.events, Metrics: herald.NewDeadPods(metrics.Registry), PodConfined: policies.CheckPod, SliceConfined: policies.CheckSlice,
 		}
 	}
-	return nodefailure.NewDetector(o)
+	if o.Pods != nil && w.options.removeDeadBackends {
+		api, err := networkingv1.NewForConfigAndClient(w.manager.GetConfig(), w.manager.GetHTTPClient())
+		if err != nil {
+			return nil, fmt.Errorf("set up the client for routes: %w", err)
+		}
+		o.Pods.Backends = nodefailure.Routes{API: api.RESTClient()}.Backends
+	}
+	return nodefailure.NewDetector(o), nil
 }

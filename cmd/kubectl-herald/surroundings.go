@@ -138,6 +138,13 @@ var permissions = []permission{
 	{"speaker", "create", v1beta1.GroupVersion.Group, "bgpsessionstates", "", "", ""},
 }
 
+// routePermissions let the controller mark the dead pods behind an ingress controller.
+var routePermissions = []permission{
+	{component: "controller", verb: "list", group: "networking.k8s.io", resource: "ingresses"},
+	{component: "controller", verb: "list", group: "gateway.networking.k8s.io", resource: "httproutes"},
+	{component: "controller", verb: "list", group: "gateway.networking.k8s.io", resource: "grpcroutes"},
+}
+
 // permissionsFor returns the permissions that Herald needs in a cluster. It adds a permission for
 // each password Secret of a BGPPeer.
 func permissionsFor(c diagnosis.Cluster) []permission {
@@ -146,6 +153,9 @@ func permissionsFor(c diagnosis.Cluster) []permission {
 		for _, verb := range []string{"list", "watch"} {
 			out = append(out, permission{component: "controller", verb: verb, resource: "pods", namespace: lb.APIAddressNamespace})
 		}
+	}
+	if c.ReadsRoutes() {
+		out = append(out, routePermissions...)
 	}
 	for _, p := range c.Objects.Peers {
 		if name := p.Spec.PasswordSecret.Name; name != "" {

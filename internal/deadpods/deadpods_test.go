@@ -74,21 +74,21 @@ func TestChoose(t *testing.T) {
 	replica, database := Endpoint{"replica", "dead"}, Endpoint{"database", "dead"}
 	living, doubtful := Endpoint{"living", "alive"}, Endpoint{"doubtful", "suspected"}
 	ours := func(ready ...Endpoint) Service {
-		return Service{Key: lb.ServiceKey{Name: "ours"}, Handled: true, Ready: ready}
+		return Service{Key: lb.ServiceKey{Name: "ours"}, InScope: true, Ready: ready}
 	}
 	for name, tc := range map[string]struct {
 		services []Service
 		want     string
 	}{
-		"a replica, but no database":      {[]Service{ours(replica, database, living)}, "[replica]"},
-		"the Service opts in":             {[]Service{{Handled: true, OptsIn: true, Ready: []Endpoint{replica, database, living}}}, "[database replica]"},
-		"another kind of Service opts in": {[]Service{ours(database, living), {OptsIn: true, Ready: []Endpoint{database, living}}}, "[]"},
-		"any Service can opt out":         {[]Service{ours(replica, living), {OptsOut: true, Ready: []Endpoint{replica, living}}}, "[]"},
-		"no Service of Herald":            {[]Service{{Ready: []Endpoint{replica, living}}}, "[]"},
-		"the last endpoints":              {[]Service{ours(replica, database)}, "[]"},
-		"the others are suspected":        {[]Service{ours(replica, doubtful)}, "[]"},
-		"the last of another Service":     {[]Service{ours(replica, living), {Ready: []Endpoint{replica}}}, "[]"},
-		"two IP families":                 {[]Service{ours(replica, living), ours(replica, living)}, "[replica]"},
+		"a replica, but no database":  {[]Service{ours(replica, database, living)}, "[replica]"},
+		"the Service opts in":         {[]Service{{InScope: true, OptsIn: true, Ready: []Endpoint{replica, database, living}}}, "[database replica]"},
+		"one out of scope opts in":    {[]Service{ours(database, living), {OptsIn: true, Ready: []Endpoint{database, living}}}, "[]"},
+		"any Service can opt out":     {[]Service{ours(replica, living), {OptsOut: true, Ready: []Endpoint{replica, living}}}, "[]"},
+		"no Service of Herald":        {[]Service{{Ready: []Endpoint{replica, living}}}, "[]"},
+		"the last endpoints":          {[]Service{ours(replica, database)}, "[]"},
+		"the others are suspected":    {[]Service{ours(replica, doubtful)}, "[]"},
+		"the last of another Service": {[]Service{ours(replica, living), {Ready: []Endpoint{replica}}}, "[]"},
+		"two IP families":             {[]Service{ours(replica, living), ours(replica, living)}, "[replica]"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			chosen := Choose([]Pod{{UID: "replica", Owner: ReplicaSet}, {UID: "database"}}, tc.services, []lb.NodeName{"dead", "suspected"})
@@ -100,7 +100,7 @@ func TestChoose(t *testing.T) {
 }
 
 func TestAPodThatKubernetesWouldDeleteIsLeftAlone(t *testing.T) {
-	services := []Service{{Handled: true, OptsIn: true, Ready: []Endpoint{{Node: "dead"}, {"living", "alive"}}}}
+	services := []Service{{InScope: true, OptsIn: true, Ready: []Endpoint{{Node: "dead"}, {"living", "alive"}}}}
 	for pod, want := range map[Pod]int{
 		{Owner: DaemonSet}:                 1,
 		{Owner: DaemonSet, Outdated: true}: 0,

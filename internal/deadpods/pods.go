@@ -53,8 +53,8 @@ func (p Pod) Endangered() bool {
 // Service is a Service of any type, with its endpoints of one IP family.
 type Service struct {
 	Key lb.ServiceKey
-	// Handled means that Herald is the load balancer of the Service.
-	Handled bool
+	// InScope means that Herald takes dead pods out of the Service. Others can only protect a pod.
+	InScope bool
 	// OptsIn and OptsOut come from an annotation.
 	OptsIn, OptsOut bool
 	// FollowsPods means that Kubernetes makes an endpoint of the Service ready only while its pod is.
@@ -74,7 +74,7 @@ type Endpoint struct {
 	Node   lb.NodeName
 }
 
-// Choose returns the pods to take out, by UID, each with its Services that Herald handles.
+// Choose returns the pods to take out, by UID, each with its Services that are in scope.
 // "services" must hold all Services of the pods.
 //
 // Readiness belongs to a pod, so one Service can protect the pod: by opting out, or by having no
@@ -97,7 +97,7 @@ func Choose(pods []Pod, services []Service, suspected []lb.NodeName) map[string]
 				continue
 			}
 			f.blocked = f.blocked || s.OptsOut || !survives
-			if s.Handled && !slices.Contains(f.services, s.Key) {
+			if s.InScope && !slices.Contains(f.services, s.Key) {
 				f.services = append(f.services, s.Key)
 				f.permitted = f.permitted || s.OptsIn
 			}

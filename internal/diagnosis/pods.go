@@ -77,9 +77,17 @@ func (c Cluster) PodOf(component string) *corev1.Pod {
 
 // ProtectsAPIAddress reports whether the controller needs to watch the pods that provide the
 // address of the API server.
-func (c Cluster) ProtectsAPIAddress() bool {
-	protects, err := strconv.ParseBool(flagOf(c.PodsOf(Controller), "protect-api-server-address"))
-	return protects || err != nil
+func (c Cluster) ProtectsAPIAddress() bool { return c.leavesOn("protect-api-server-address") }
+
+// ReadsRoutes reports whether the controller needs to list Ingresses, HTTPRoutes and GRPCRoutes.
+func (c Cluster) ReadsRoutes() bool {
+	return c.leavesOn("remove-dead-pods") && c.leavesOn("remove-dead-backends")
+}
+
+// leavesOn reads a flag of the controller that is true by default.
+func (c Cluster) leavesOn(flag string) bool {
+	isOn, err := strconv.ParseBool(c.Flag(Controller, flag))
+	return isOn || err != nil
 }
 
 // LoadBalancerClass returns the class of the Services that the controller handles, or "" if it

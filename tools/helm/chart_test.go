@@ -127,6 +127,7 @@ func TestValues(t *testing.T) {
 		"excluded interfaces":                {"speaker: {excludeInterfaces: {enabled: true}}", speaker, `.spec.template.spec.volumes[?(@.name=="metallb-excludel2")].configMap.name`, "metallb-excludel2"},
 		"exclude label ignored":              {"speaker: {ignoreExcludeLB: true}", speaker, container + ".args", `"--ignore-exclude-lb"`},
 		"interval of announcements":          {"speaker: {gratuitousARPInterval: 30}", speaker, container + ".args", `"--gratuitous-arp-interval=30"`},
+		"dead backends stay":                 {"controller: {removeDeadBackends: false}", controller, container + ".args", `"--remove-dead-backends=false"`},
 		"dead pods stay":                     {"controller: {removeDeadPods: false}", controller, container + ".args", `"--remove-dead-pods=false"`},
 		"policy for dead pods":               {"controller: {serviceAccount: {name: mine}}", "ValidatingAdmissionPolicy herald-dead-pods", ".spec.matchConditions[1].expression", ":mine'"},
 		"frame limit":                        {"speaker: {frameLimit: 8}", speaker, container + ".args", `"--l2-frame-limit=8"`},

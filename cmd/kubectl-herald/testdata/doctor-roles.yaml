@@ -1,5 +1,5 @@
 # Herald runs with the roles and CRDs of an older version, and the API server cannot reach the webhook.
-# denied: bgpsessionstates
+# denied: bgpsessionstates httproutes
 # webhook: failed calling webhook "ipaddresspoolvalidationwebhook.metallb.io": context deadline exceeded
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition

@@ -51,6 +51,8 @@ type Options struct {
 type PodOptions struct {
 	Events  kube.Recorder
 	Metrics metrics.DeadPods
+	// Backends is [Routes.Backends], or nil if only the pods of Herald's own Services are marked.
+	Backends func(context.Context) ([]lb.ServiceKey, error)
 	// These return an error unless an admission policy limits what this controller can do to the
 	// object.
 	PodConfined   func(context.Context, *corev1.Pod) error
@@ -92,11 +94,11 @@ func NewDetector(o Options) *Detector {
 	d.lists = consumer{act: lists.act, idle: true}
 	if o.Pods != nil {
 		pods := &deadPods{
-			logger: o.Logger, api: o.API, cache: o.Cache, class: o.Class,
+			logger: o.Logger, api: o.API, cache: o.Cache,
 			events: o.Pods.Events, metrics: o.Pods.Metrics, confined: o.Pods.PodConfined,
 		}
-		endpoints := &deadEndpoints{logger: o.Logger, api: o.API, cache: o.Cache, class: o.Class, confined: o.Pods.SliceConfined}
-		d.pods = consumer{act: newMarker(o.Logger, pods, endpoints).act} // it becomes idle when it has its permissions
+		endpoints := &deadEndpoints{logger: o.Logger, api: o.API, cache: o.Cache, confined: o.Pods.SliceConfined}
+		d.pods = consumer{act: newMarker(o.Logger, pods, endpoints, stagesOf(o)).act} // it becomes idle when it has its permissions
 	}
 	return d
 }

@@ -30,6 +30,7 @@
 //   - poll.go: what wakes the loop while the informer changes to another API server?
 //   - marker.go: on which nodes is there work for pods? pods.go, endpoints.go: which requests does
 //     it take? share.go: which replica sends them?
+//   - scope.go: which Services lose pods, and in which order? routes.go: which are backends?
 //   - reads.go: what is read for that? workloads.go: would a mark endanger a pod? podmarks.go,
 //     endpointmarks.go: what does a mark look like?
 //   - health.go: which nodes are dead or unfit? comeback.go: is the report of a node older than its

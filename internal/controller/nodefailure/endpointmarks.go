@@ -33,7 +33,7 @@ type sliceChange struct {
 	conditions discoveryv1.EndpointConditions
 }
 
-// endpointsToMark returns the changes that take the marked pods out of Herald's Services. The
+// endpointsToMark returns the changes that take the marked pods out of the Services in scope. The
 // EndpointSlice controller would do the same. "all" are the slices of a namespace, and "known" is
 // the result of [servicesIn].
 func endpointsToMark(all []discoveryv1.EndpointSlice, known map[string]deadpods.Service, pods []*corev1.Pod, suspected []lb.NodeName) (changes []sliceChange) {
@@ -46,7 +46,7 @@ func endpointsToMark(all []discoveryv1.EndpointSlice, known map[string]deadpods.
 	}
 	for i := range all {
 		s := services[familyOf(&all[i])]
-		if !s.Handled || !s.FollowsPods || !s.Survives(suspected) {
+		if !s.InScope || !s.FollowsPods || !s.Survives(suspected) {
 			continue
 		}
 		positions := endpointsOf(&all[i], readyEndpoint, pods, isTakenOut)

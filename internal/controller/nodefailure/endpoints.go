@@ -31,13 +31,12 @@ type deadEndpoints struct {
 	// api can write while this replica does not lead.
 	api   client.Client
 	cache client.Reader
-	class string
 	// confined returns an error unless the admission policy limits what this controller can do to a
 	// slice.
 	confined func(context.Context, *discoveryv1.EndpointSlice) error
 }
 
-// namespaceView is a namespace in which Herald handles a Service, with its pods on one node.
+// namespaceView is a namespace that has a Service in scope, with its pods on one node.
 type namespaceView struct {
 	services map[string]deadpods.Service
 	slices   []discoveryv1.EndpointSlice
@@ -46,12 +45,12 @@ type namespaceView struct {
 
 // takeOut marks the endpoints of the marked pods on a node. "written" are the pods that this
 // replica has just changed.
-func (d *deadEndpoints) takeOut(ctx context.Context, node lb.NodeName, written []*corev1.Pod, suspected []lb.NodeName) error {
-	count, err := d.change(ctx, node, written, func(n namespaceView) []sliceChange {
-		return endpointsToMark(n.slices, n.services, n.pods, suspected)
+func (d *deadEndpoints) takeOut(ctx context.Context, t target, written []*corev1.Pod) error {
+	count, err := d.change(ctx, t.Node, t.scope, written, func(n namespaceView) []sliceChange {
+		return endpointsToMark(n.slices, n.services, n.pods, t.suspected)
 	})
 	if count > 0 {
-		level.Info(d.logger).Log("msg", "endpoints of a dead node marked in EndpointSlices", "node", node, "endpoints", count)
+		level.Info(d.logger).Log("msg", "endpoints of a dead node marked in EndpointSlices", "node", t.Node, "endpoints", count)
 	}
 	return err
 }
@@ -59,7 +58,7 @@ func (d *deadEndpoints) takeOut(ctx context.Context, node lb.NodeName, written [
 // putBack undoes takeOut for the pods that are ready again. It reports whether other endpoints
 // still have the mark.
 func (d *deadEndpoints) putBack(ctx context.Context, node lb.NodeName, written []*corev1.Pod) (waiting bool, err error) {
-	count, err := d.change(ctx, node, written, func(n namespaceView) []sliceChange {
+	count, err := d.change(ctx, node, anyService, written, func(n namespaceView) []sliceChange {
 		waiting = waiting || hasWaitingMarks(n.slices, n.pods)
 		return endpointsToPutBack(n.slices, n.pods)
 	})
@@ -71,14 +70,16 @@ func (d *deadEndpoints) putBack(ctx context.Context, node lb.NodeName, written [
 
 // change writes what "plan" returns for each namespace, and counts the changed endpoints. Without
 // the permission, it does nothing.
-func (d *deadEndpoints) change(ctx context.Context, node lb.NodeName, written []*corev1.Pod, plan func(namespaceView) []sliceChange) (count int, err error) {
+func (d *deadEndpoints) change(
+	ctx context.Context, node lb.NodeName, inScope scope, written []*corev1.Pod, plan func(namespaceView) []sliceChange,
+) (count int, err error) {
 	pods, err := podsOn(ctx, d.api, node)
 	if err != nil {
 		return 0, err
 	}
 	byNamespace := newestByNamespace(pods, written)
 	for pass := range slicePasses {
-		views, unread := d.read(ctx, byNamespace)
+		views, unread := d.read(ctx, inScope, byNamespace)
 		var changes []sliceChange
 		for _, n := range views {
 			changes = append(changes, plan(n)...)
@@ -120,13 +121,13 @@ func newestByNamespace(listed []corev1.Pod, written []*corev1.Pod) map[string][]
 }
 
 // read returns the namespaces that it could read, and one of the errors.
-func (d *deadEndpoints) read(ctx context.Context, byNamespace map[string][]*corev1.Pod) (views []namespaceView, err error) {
+func (d *deadEndpoints) read(ctx context.Context, inScope scope, byNamespace map[string][]*corev1.Pod) (views []namespaceView, err error) {
 	var mu sync.Mutex
 	var requests errgroup.Group
 	requests.SetLimit(concurrentRequests)
 	for namespace, pods := range byNamespace {
 		requests.Go(func() error {
-			services, err := servicesIn(ctx, d.cache, namespace, d.class)
+			services, err := servicesIn(ctx, d.cache, namespace, inScope)
 			if err != nil || services == nil {
 				return err
 			}

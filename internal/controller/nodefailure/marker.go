@@ -2,6 +2,7 @@ package nodefailure
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"time"
 
@@ -32,6 +33,7 @@ type marker struct {
 	logger    log.Logger
 	pods      *deadPods
 	endpoints *deadEndpoints
+	stages    []scopeReader
 	// lost and back hold the progress for each node of the last verdict. "marked" holds the time of
 	// the last removal on a node.
 	lost   map[lb.NodeName]*removalProgress
@@ -43,8 +45,15 @@ type marker struct {
 }
 
 type removalProgress struct {
-	since           time.Time
-	begun           bool
+	since  time.Time
+	begun  bool
+	stages []stageProgress
+}
+
+type stageProgress struct {
+	scope scope
+	// scopeIsComplete means that further attempts need not read the scope again.
+	scopeIsComplete bool
 	pods, endpoints attempts
 	share           share
 }
@@ -58,8 +67,11 @@ type markWatch struct {
 	failing bool
 }
 
-func newMarker(l log.Logger, pods *deadPods, endpoints *deadEndpoints) *marker {
-	return &marker{logger: l, pods: pods, endpoints: endpoints, marked: map[lb.NodeName]time.Time{}, watched: map[lb.NodeName]markWatch{}}
+func newMarker(l log.Logger, pods *deadPods, endpoints *deadEndpoints, stages []scopeReader) *marker {
+	return &marker{
+		logger: l, pods: pods, endpoints: endpoints, stages: stages,
+		marked: map[lb.NodeName]time.Time{}, watched: map[lb.NodeName]markWatch{},
+	}
 }
 
 // act carries out a verdict. It returns the pause before the next attempt, or 0 if nothing is left
@@ -79,11 +91,12 @@ func (m *marker) takeOut(ctx context.Context, v deadpods.Verdict, now time.Time)
 			lost[node] = p
 		}
 	}
+	var begun []deadpods.Loss
 	for _, loss := range v.Lost {
 		p := lost[loss.Node]
 		if p == nil {
 			level.Info(m.logger).Log("msg", "a node counts as dead", "node", loss.Node, "witnesses", lb.JoinNames(loss.Witnesses))
-			p = &removalProgress{since: now}
+			p = &removalProgress{since: now, stages: make([]stageProgress, len(m.stages))}
 			lost[loss.Node] = p
 		}
 		if !p.begun {
@@ -94,21 +107,37 @@ func (m *marker) takeOut(ctx context.Context, v deadpods.Verdict, now time.Time)
 			m.marked[loss.Node] = now
 			p.begun = true
 		}
-		again := m.takeOutOf(ctx, loss, p, v.Suspected, now)
-		pause = soonest(pause, again)
+		begun = append(begun, loss)
 	}
 	m.lost = lost
+	for stage := range m.stages {
+		var unfinished time.Duration
+		for _, loss := range begun {
+			again := m.takeOutOf(ctx, loss, stage, v.Suspected, now)
+			unfinished = soonest(unfinished, again)
+		}
+		if unfinished > 0 { // the next stage would compete for the API server
+			return soonest(pause, unfinished)
+		}
+	}
 	return pause
 }
 
 // takeOutOf marks the pods of one node, and then their endpoints. Each has its own attempts, so
 // that a refused slice marks no pod again.
-func (m *marker) takeOutOf(ctx context.Context, loss deadpods.Loss, p *removalProgress, suspected []lb.NodeName, now time.Time) (pause time.Duration) {
+func (m *marker) takeOutOf(ctx context.Context, loss deadpods.Loss, stage int, suspected []lb.NodeName, now time.Time) (pause time.Duration) {
+	since := m.lost[loss.Node].since.Add(-loss.Silent)
+	p := &m.lost[loss.Node].stages[stage]
 	var done removal
 	if !p.pods.over {
 		pause = p.pods.try(func() (err error) {
-			done, err = m.pods.takeOut(ctx, loss, p.since.Add(-loss.Silent), suspected, &p.share)
-			return err
+			var unread error
+			if !p.scopeIsComplete {
+				p.scope, unread = m.stages[stage](ctx)
+				p.scopeIsComplete = unread == nil
+			}
+			done, err = m.pods.takeOut(ctx, target{loss, p.scope, suspected}, since, &p.share)
+			return errors.Join(unread, err)
 		}, m.giveUp("pods", loss.Node))
 		defer m.pods.recordEvents(ctx, done) // the API server has more urgent work before
 		p.endpoints = attempts{}
@@ -119,7 +148,7 @@ func (m *marker) takeOutOf(ctx context.Context, loss deadpods.Loss, p *removalPr
 	}
 	again := p.endpoints.try(func() error {
 		m.watched[loss.Node] = markWatch{due: now.Add(markCheck)}
-		return m.endpoints.takeOut(ctx, loss.Node, done.pods, suspected)
+		return m.endpoints.takeOut(ctx, target{loss, p.scope, suspected}, done.pods)
 	}, m.giveUp("endpoints", loss.Node))
 	return soonest(pause, again)
 }

@@ -38,10 +38,17 @@ type deadPods struct {
 	cache   client.Reader
 	events  kube.Recorder
 	metrics metrics.DeadPods
-	class   string
 	// confined returns an error unless the admission policy limits what this controller can do to a
 	// pod.
 	confined func(context.Context, *corev1.Pod) error
+}
+
+// target is a dead node, and the Services that one stage takes it out of.
+type target struct {
+	deadpods.Loss
+	scope scope
+	// suspected are the nodes whose pods do not count as ready.
+	suspected []lb.NodeName
 }
 
 // removal is what one attempt has done to the pods of a node.
@@ -67,13 +74,14 @@ type earlyTest struct {
 
 // takeOut takes out the pods of a node that has been silent since the given time. The result is
 // valid even after an error.
-func (d *deadPods) takeOut(ctx context.Context, loss deadpods.Loss, since time.Time, suspected []lb.NodeName, replicas *share) (removal, error) {
+func (d *deadPods) takeOut(ctx context.Context, t target, since time.Time, replicas *share) (removal, error) {
+	loss := t.Loss
 	pods, err := podsOn(ctx, d.api, loss.Node)
 	if err != nil {
 		return removal{}, err
 	}
 	var test earlyTest
-	chosen, unread := d.choose(ctx, loss.Node, pods, suspected, &test)
+	chosen, unread := d.choose(ctx, t, pods, &test)
 	pods = slices.DeleteFunc(pods, func(p corev1.Pod) bool { return chosen[string(p.UID)] == nil })
 	if len(pods) == 0 {
 		return removal{}, unread
@@ -132,10 +140,10 @@ func (d *deadPods) recordEvents(ctx context.Context, r removal) {
 
 // choose returns the pods to take out, as [deadpods.Choose] does. If a namespace cannot be read, it
 // returns the pods of the others, and the error.
-func (d *deadPods) choose(ctx context.Context, node lb.NodeName, pods []corev1.Pod, suspected []lb.NodeName, test *earlyTest) (map[string][]lb.ServiceKey, error) {
+func (d *deadPods) choose(ctx context.Context, t target, pods []corev1.Pod, test *earlyTest) (map[string][]lb.ServiceKey, error) {
 	var stored corev1.Node
-	if err := d.cache.Get(ctx, client.ObjectKey{Name: string(node)}, &stored); err != nil {
-		return nil, fmt.Errorf("read node %s: %w", node, err)
+	if err := d.cache.Get(ctx, client.ObjectKey{Name: string(t.Node)}, &stored); err != nil {
+		return nil, fmt.Errorf("read node %s: %w", t.Node, err)
 	}
 	byNamespace := map[string][]*corev1.Pod{}
 	for i := range pods {
@@ -149,7 +157,7 @@ func (d *deadPods) choose(ctx context.Context, node lb.NodeName, pods []corev1.P
 	requests.SetLimit(concurrentRequests)
 	for namespace, ready := range byNamespace {
 		requests.Go(func() error {
-			found, err := d.chooseIn(ctx, namespace, ready, stored.Spec.Unschedulable, suspected, test)
+			found, err := d.chooseIn(ctx, namespace, ready, stored.Spec.Unschedulable, t, test)
 			mu.Lock()
 			defer mu.Unlock()
 			maps.Copy(chosen, found)
@@ -163,9 +171,9 @@ func (d *deadPods) choose(ctx context.Context, node lb.NodeName, pods []corev1.P
 // chooseIn does the work of choose in one namespace. Its requests run at the same time, because
 // clients wait.
 func (d *deadPods) chooseIn(
-	ctx context.Context, namespace string, pods []*corev1.Pod, cordoned bool, suspected []lb.NodeName, test *earlyTest,
+	ctx context.Context, namespace string, pods []*corev1.Pod, cordoned bool, t target, test *earlyTest,
 ) (map[string][]lb.ServiceKey, error) {
-	known, err := servicesIn(ctx, d.cache, namespace, d.class)
+	known, err := servicesIn(ctx, d.cache, namespace, t.scope)
 	if err != nil || known == nil {
 		return nil, err
 	}
@@ -190,7 +198,7 @@ func (d *deadPods) chooseIn(
 			level.Info(d.logger).Log("msg", "pod of a dead node left to Kubernetes: a rollout or a drain could delete it if it were not ready", "pod", namespace+"/"+pods[i].Name)
 		}
 	}
-	return deadpods.Choose(candidates, services, suspected), err
+	return deadpods.Choose(candidates, services, t.suspected), err
 }
 
 // putBack undoes takeOut, and returns the pods that it has changed. The pods themselves say which

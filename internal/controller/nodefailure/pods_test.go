@@ -41,6 +41,8 @@ type threeNodes struct {
 	now    time.Time
 	mu     sync.Mutex // guards the events
 	events []string
+	// backends is PodOptions.Backends.
+	backends func(context.Context) ([]lb.ServiceKey, error)
 	// These play the tests of the admission policies.
 	confined      func(context.Context, *corev1.Pod) error
 	sliceConfined func(context.Context, *discoveryv1.EndpointSlice) error
@@ -103,7 +105,7 @@ func (c *threeNodes) restart() {
 	c.Detector = NewDetector(Options{
 		Logger: log.NewNopLogger(), API: c.api, Cache: c.api, Namespace: "default", Leads: func() bool { return false },
 		Pods: &PodOptions{
-			Events: c, Metrics: metrics.NewDeadPods(prometheus.NewRegistry()),
+			Events: c, Metrics: metrics.NewDeadPods(prometheus.NewRegistry()), Backends: c.backends,
 			SliceConfined: func(ctx context.Context, slice *discoveryv1.EndpointSlice) error { return c.sliceConfined(ctx, slice) },
 			PodConfined:   func(ctx context.Context, pod *corev1.Pod) error { return c.confined(ctx, pod) },
 		},

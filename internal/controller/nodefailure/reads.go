@@ -33,23 +33,23 @@ func podsOn(ctx context.Context, api client.Reader, node lb.NodeName) ([]corev1.
 }
 
 // servicesIn returns all Services of a namespace by name, without keys and endpoints. It returns
-// nil if Herald handles none of them.
-func servicesIn(ctx context.Context, cache client.Reader, namespace, class string) (map[string]deadpods.Service, error) {
+// nil if none of them is in the scope.
+func servicesIn(ctx context.Context, cache client.Reader, namespace string, inScope scope) (map[string]deadpods.Service, error) {
 	var services corev1.ServiceList
 	if err := cache.List(ctx, &services, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("list the Services of namespace %s: %w", namespace, err)
 	}
 	known := map[string]deadpods.Service{}
-	handles := false
+	anyInScope := false
 	for i := range services.Items {
 		svc := &services.Items[i]
-		s := deadpods.Service{Handled: kube.Handled(svc, class)}
+		s := deadpods.Service{InScope: inScope(svc)}
 		s.FollowsPods = followsPods(svc)
 		s.OptsIn, s.OptsOut, _ = kube.DeadPodsChoice(svc)
 		known[svc.Name] = s
-		handles = handles || s.Handled
+		anyInScope = anyInScope || s.InScope
 	}
-	if !handles {
+	if !anyInScope {
 		return nil, nil
 	}
 	return known, nil

@@ -185,6 +185,9 @@ controller:
   # Mark the pods behind LoadBalancer Services as not ready as soon as the speakers lose their node. Kubernetes needs about 50 s for that.
   # The controller gets a ClusterRole for the status of pods and for EndpointSlices. ValidatingAdmissionPolicies confine it to their readiness.
   removeDeadPods: true
+  # With removeDeadPods, also mark the pods of Services that an Ingress, HTTPRoute or GRPCRoute names, or that have the annotation
+  # metallb.io/remove-dead-pods: "true". The controller may then list these routes.
+  removeDeadBackends: true
   # Keep the address of "kubectl herald api-server-manifest" from Services. The controller gets a ClusterRole to watch pods for that.
   # While it may not watch the pods in kube-system, it assigns no new addresses.
   protectAPIServerAddress: true

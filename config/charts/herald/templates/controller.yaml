@@ -77,6 +77,9 @@ spec:
             - --lease-duration={{ .leaderElection.leaseDuration }}
             - --lease-renew-deadline={{ .leaderElection.renewDeadline }}
             - --lease-retry-period={{ .leaderElection.retryPeriod }}
+            {{- if not .removeDeadBackends }}
+            - --remove-dead-backends=false
+            {{- end }}
             {{- if not .removeDeadPods }}
             - --remove-dead-pods=false
             {{- end }}

@@ -58,7 +58,10 @@ rules:
   {{- end }}
   {{- $rule = merge (dict "resourceNames" $names) . }}
   {{- end }}
+  {{- $readsRoutes := or (has "ingresses" .resources) (has "httproutes" .resources) }}
+  {{- if or (not $readsRoutes) $.Values.controller.removeDeadBackends }}
   - {{ toYaml $rule | nindent 4 | trim }}
+  {{- end }}
   {{- end }}
 {{- end }}
 {{- end }}
