@@ -200,8 +200,8 @@ func recordsOf(svc *corev1.Service) (records []metav1.Condition) {
 	return records
 }
 
-// stripEndpoints keeps only the ports, and the node, the first address and the conditions of each
-// endpoint.
+// stripEndpoints keeps only the ports, and the node, the first address, the conditions and the
+// hints of each endpoint.
 func stripEndpoints(obj any) (any, error) {
 	if o, ok := obj.(*discoveryv1.EndpointSlice); ok {
 		o.Namespace = Intern(o.Namespace)
@@ -209,7 +209,10 @@ func stripEndpoints(obj any) (any, error) {
 		o.OwnerReferences = nil
 		maps.DeleteFunc(o.Labels, func(name, _ string) bool { return name != discoveryv1.LabelServiceName })
 		for i, e := range o.Endpoints {
-			o.Endpoints[i] = discoveryv1.Endpoint{Addresses: e.Addresses[:min(1, len(e.Addresses))], NodeName: e.NodeName, Conditions: e.Conditions}
+			o.Endpoints[i] = discoveryv1.Endpoint{
+				Addresses: e.Addresses[:min(1, len(e.Addresses))],
+				NodeName:  e.NodeName, Conditions: e.Conditions, Hints: e.Hints,
+			}
 		}
 	}
 	return strip(obj)
