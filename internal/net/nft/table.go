@@ -5,7 +5,7 @@
 // address renews the element. A netlink transaction could do that, too, but would wait for the
 // transactions of kube-proxy, and would make iptables-nft start its own again.
 //
-// This package needs the capability CAP_NET_ADMIN, and [Nudger] also CAP_NET_RAW.
+// This package needs the capability CAP_NET_ADMIN, and [Nudge] also CAP_NET_RAW.
 package nft
 
 import (
@@ -132,13 +132,23 @@ func (t *Table) Replace(fill func(*Builder)) error {
 // maxTransaction is the size of the buffer that has to take a whole transaction.
 const maxTransaction = 1 << 20
 
+// connOption is a variable so that a test can imitate the kernel.
+var connOption = nftables.WithSockOptions(func(c *netlink.Conn) error {
+	return c.SetWriteBuffer(maxTransaction)
+})
+
 func (t *Table) beginWithDeletion() (*nftables.Conn, error) {
-	enlarge := func(c *netlink.Conn) error { return c.SetWriteBuffer(maxTransaction) }
-	c, err := nftables.New(nftables.WithSockOptions(enlarge))
-	if err == nil {
-		c.DelTable(c.AddTable(t.table)) // the deletion of a missing table would fail
+	c, err := nftables.New(connOption)
+	if err != nil {
+		return nil, err
 	}
-	return c, err
+	// A kernel without nf_tables refuses a transaction with one answer, and Flush would wait for
+	// ever for the others. A deadline would also fail a transaction that waits for kube-proxy's.
+	if _, err := c.ListTablesOfFamily(t.table.Family); err != nil {
+		return nil, fmt.Errorf("list the tables of nf_tables: %w", err)
+	}
+	c.DelTable(c.AddTable(t.table)) // the deletion of a missing table would fail
+	return c, nil
 }
 
 // Packets returns the value of a counter from [Builder.Count].
