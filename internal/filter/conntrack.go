@@ -14,10 +14,11 @@ import (
 
 // flow is an entry of connection tracking.
 type flow struct {
-	// client and service are the source and the destination before NAT. pod is where NAT leads.
-	client, service, pod netip.AddrPort
-	protocol             string
-	status               uint32
+	// pod and client are the source and the destination of replies, before NAT restores them. With
+	// masquerading, client is an address of this node.
+	pod, client netip.AddrPort
+	protocol    string
+	status      uint32
 	// isOpen means a TCP connection whose client may still wait for data.
 	isOpen bool
 }
@@ -57,8 +58,7 @@ func request(f nft.Family, operation, flags int) *nl.NetlinkRequest {
 // parseFlow leaves the fields empty that an entry lacks.
 func parseFlow(entry []byte) (f flow) {
 	original := attribute(entry, nl.CTA_TUPLE_ORIG)
-	f.client, f.service = parseTuple(original)
-	f.pod, _ = parseTuple(attribute(entry, nl.CTA_TUPLE_REPLY))
+	f.pod, f.client = parseTuple(attribute(entry, nl.CTA_TUPLE_REPLY))
 	f.status = number(attribute(entry, nl.CTA_STATUS))
 	protocol := number(attribute(original, nl.CTA_TUPLE_PROTO, nl.CTA_PROTO_NUM))
 	for name, candidate := range protocols {

@@ -70,6 +70,7 @@ func (s *server) serve(ctx context.Context, conn net.Conn) {
 }
 
 func (s *server) apply(state State, counts *Counts) error {
+	began := time.Now()
 	if !s.checked {
 		if err := check(); err != nil {
 			return err
@@ -81,10 +82,17 @@ func (s *server) apply(state State, counts *Counts) error {
 		f := nft.FamilyOf(e.Address.Addr())
 		byFamily[f] = append(byFamily[f], e)
 	}
-	// Both tables come first: reading the flows can take a while.
+	// Reading the flows can take seconds, and a nudge is useless without the rules. So both tables
+	// come first, and apply for as long as the speaker waits for the answer.
+	keepRules := func() {
+		if now := time.Now(); now.Sub(began) < answerTime {
+			s.ipv4.extendRules(now)
+			s.ipv6.extendRules(now)
+		}
+	}
 	return errors.Join(
 		s.ipv4.setRules(byFamily[nft.IPv4], counts), s.ipv6.setRules(byFamily[nft.IPv6], counts),
-		s.ipv4.sweepIfDue(counts), s.ipv6.sweepIfDue(counts))
+		s.ipv4.sweepIfDue(counts, keepRules), s.ipv6.sweepIfDue(counts, keepRules))
 }
 
 // check tries all that a failure will need, on an address for documentation (RFC 5737). That also
@@ -99,7 +107,7 @@ func check() error {
 	if err := f.setRules([]Endpoint{unused}, &Counts{}); err != nil {
 		return err
 	}
-	return f.sweepIfDue(&Counts{})
+	return errors.Join(nft.CheckNudges(), f.sweepIfDue(&Counts{}, func() {}))
 }
 
 // A client gets several nudges, because one may be lost, and a pod on a bridge needs two. Linux
@@ -146,13 +154,26 @@ func (f *family) setRules(endpoints []Endpoint, counts *Counts) (err error) {
 		if err := f.table.install(endpoints); err != nil {
 			f.endpoints = nil
 			f.sweepsLeft = nil
-			return fmt.Errorf("install the nftables table (this needs NET_ADMIN, and Linux 5.9 with nftables): %w", err)
+			return fmt.Errorf("install the nftables table (this needs NET_ADMIN, and Linux 5.9 "+
+				"with the modules nf_tables, nft_ct and nft_reject_inet): %w", err)
 		}
 		f.planSweeps(endpoints)
 		f.endpoints = endpoints
 	}
 	f.renewedAt = time.Now()
 	return nil
+}
+
+// extendRules renews the rules about once a second. Expired rules need a new request: this process
+// has hung, and the node may be back.
+func (f *family) extendRules(now time.Time) {
+	age := now.Sub(f.renewedAt)
+	if f.endpoints == nil || age < time.Second || age >= nft.Lifetime {
+		return
+	}
+	if err := f.table.SetFlags(true); err == nil {
+		f.renewedAt = now
+	}
 }
 
 // planSweeps plans one sweep for each endpoint, because no rule applies for a moment while a table
@@ -173,11 +194,11 @@ func (f *family) planSweeps(endpoints []Endpoint) {
 	f.nextSweep = time.Time{}
 }
 
-func (f *family) sweepIfDue(counts *Counts) error {
+func (f *family) sweepIfDue(counts *Counts, keepRules func()) error {
 	if len(f.sweepsLeft) == 0 || time.Now().Before(f.nextSweep) {
 		return nil
 	}
-	if err := f.sweep(counts); err != nil {
+	if err := f.sweep(counts, keepRules); err != nil {
 		return err
 	}
 	for e := range f.sweepsLeft {
@@ -190,16 +211,15 @@ func (f *family) sweepIfDue(counts *Counts) error {
 	return nil
 }
 
+// sweepFlows is a variable so that a test can imitate a large table.
+var sweepFlows = deleteFlows
+
 // sweep deletes the flows that have had no reply, so that their next packet gets another pod. It
 // nudges the open connections that have to end, and deletes what is left of them the last time.
 // A client that has ignored the nudges then gets its reset from a living pod.
-func (f *family) sweep(counts *Counts) error {
-	nudger, err := nft.NewNudger(f.Family)
-	if err != nil {
-		return err
-	}
-	defer nudger.Close()
-	deleted, err := deleteFlows(f.Family, func(c flow) bool {
+func (f *family) sweep(counts *Counts, keepRules func()) error {
+	deleted, err := sweepFlows(f.Family, func(c flow) bool {
+		keepRules()
 		reset := Endpoint{Address: c.pod, Protocol: c.protocol, Reset: true}
 		avoided := Endpoint{Address: c.pod, Protocol: c.protocol}
 		left := f.sweepsLeft[reset]
@@ -210,7 +230,8 @@ func (f *family) sweep(counts *Counts) error {
 			return left > 0 || f.sweepsLeft[avoided] > 0
 		case c.isOpen && left > 1:
 			// Unlike a stray ACK, a SYN-ACK passes the connection tracking of Linux firewalls.
-			_ = nudger.Nudge(c.client, c.service, nft.SYN|nft.ACK) // the client may have no route
+			// As a reply of the tracked flow, it also passes the NetworkPolicies of a client pod.
+			_ = nft.Nudge(c.client, c.pod, nft.SYN|nft.ACK) // the client may have no route
 			return false
 		}
 		return left > 0

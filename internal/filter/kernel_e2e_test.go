@@ -12,13 +12,17 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/go-kit/log"
+	"golang.org/x/sys/unix"
 
+	"github.com/herald-lb/herald/internal/net/nft"
 	"github.com/herald-lb/herald/internal/net/nstest"
 )
 
@@ -185,6 +189,24 @@ func (n *node) passesNewFlows() bool {
 	return answers(n.dial("tcp", n.service, short), short) || answers(n.dial("udp", n.service, short), short)
 }
 
+// awaitResets asks for resets until each client has got one. The clients send nothing.
+func (n *node) awaitResets(clients ...net.Conn) {
+	n.t.Helper()
+	var ended atomic.Int32
+	for _, conn := range clients {
+		_ = conn.SetDeadline(time.Time{})
+		go func() {
+			if _, err := conn.Read(make([]byte, 1)); errors.Is(err, syscall.ECONNRESET) {
+				ended.Add(1)
+			}
+		}()
+	}
+	n.await("the resets", func() bool {
+		n.filterPod(true)
+		return int(ended.Load()) == len(clients)
+	})
+}
+
 func TestOnlyNewTranslatedFlowsAreDropped(t *testing.T) {
 	inBothFamilies(t, func(n *node) {
 		tcp, udp := n.open("tcp", n.service), n.open("udp", n.service)
@@ -232,14 +254,7 @@ func TestSilentClientsGetAReset(t *testing.T) {
 			n.t.Fatal("cannot set up the client's firewall")
 		}
 		answers(clients[0], long)
-		for _, conn := range clients {
-			n.await("a reset", func() bool {
-				n.filterPod(true)
-				_ = conn.SetDeadline(time.Now().Add(short))
-				_, err := conn.Read(make([]byte, 1))
-				return errors.Is(err, syscall.ECONNRESET)
-			})
-		}
+		n.awaitResets(clients...)
 		n.filterPod(true)
 		rules := n.nft("list ruleset") // kube-proxy runs nft(8), too
 		if strings.Contains(rules, "Error") || !strings.Contains(rules, "ct id . tcp sport @ended") {
@@ -249,6 +264,96 @@ func TestSilentClientsGetAReset(t *testing.T) {
 			n.t.Errorf("want the end of the UDP flow, but not of the untranslated one; counts: %+v", n.counts)
 		}
 	})
+}
+
+// Like k3s, the node lets only known connections reach a pod with an ingress policy.
+func TestAClientWithANetworkPolicyGetsAReset(t *testing.T) {
+	inBothFamilies(t, func(n *node) {
+		n.nft(`table inet pods {
+			chain pod { ct state established,related accept; meta l4proto tcp drop; }
+			chain sent { type filter hook postrouting priority 0; oifname link1 jump pod; }; }`)
+		plain := n.open("tcp", n.service)
+		n.nft(`table inet hidden {
+			chain leaving { type nat hook postrouting priority 100; ct status dnat masquerade random; }; }`)
+		masqueraded := n.open("tcp", n.service)
+		time.Sleep(short) // a delayed ACK would get the reset without a nudge
+		n.awaitResets(plain, masqueraded)
+	})
+}
+
+// The nudges for 50 machines that have left the network wait for ARP.
+func TestAbsentClientsDoNotBlockResets(t *testing.T) {
+	n := newNode(t, "ip", "10.0.%d.%d", "/24")
+	n.client.IP(t, "link set lo up")
+	n.client.IP(t, "route add local 10.0.1.128/26 dev lo")
+	n.client.Inside(t, func() error {
+		for i := range 1000 {
+			from := &net.TCPAddr{IP: net.IPv4(10, 0, 1, byte(130+i%50))}
+			dialer := net.Dialer{LocalAddr: from, KeepAlive: -1, Timeout: long}
+			conn, err := dialer.Dial("tcp", n.service.String())
+			if err != nil {
+				return err
+			}
+			t.Cleanup(func() { _ = conn.Close() })
+		}
+		return nil
+	})
+	n.client.IP(t, "route delete local 10.0.1.128/26 dev lo")
+	nstest.IP(t, "neighbor flush dev link1")
+	var present []net.Conn
+	for range 50 {
+		present = append(present, n.open("tcp", n.service))
+	}
+	time.Sleep(short)
+	n.awaitResets(present...)
+}
+
+// The flows that come before the client's take longer to read than the rules last.
+func TestALargeTableDoesNotBlockResets(t *testing.T) {
+	var isLarge atomic.Bool
+	sweepFlows = func(f nft.Family, choose func(flow) bool) (uint64, error) {
+		for began := time.Now(); isLarge.Load() && time.Since(began) < nft.Lifetime+short; {
+			choose(flow{})
+			time.Sleep(10 * time.Millisecond)
+		}
+		return deleteFlows(f, choose)
+	}
+	t.Cleanup(func() { sweepFlows = deleteFlows })
+	n := newNode(t, "ip", "10.0.%d.%d", "/24")
+	conn := n.open("tcp", n.service)
+	time.Sleep(short)
+	isLarge.Store(true)
+	n.awaitResets(conn)
+}
+
+func TestTheFlowsOfOtherPodsStay(t *testing.T) {
+	inBothFamilies(t, func(n *node) {
+		tcp, udp := n.open("tcp", n.service), n.open("udp", n.service)
+		dead := netip.AddrPortFrom(n.podPort.Addr().Next(), n.podPort.Port())
+		n.apply(Endpoint{dead, "TCP", true}, Endpoint{dead, "UDP", true})
+		if n.counts != (Counts{}) || !answers(tcp, long) || !answers(udp, long) {
+			n.t.Errorf("the filter has touched the flows of a living pod; counts: %+v", n.counts)
+		}
+	})
+}
+
+func TestTheCheckNamesWhatTheFilterNeeds(t *testing.T) {
+	nstest.IP(t, "link set lo up")
+	for capability, want := range map[int]string{
+		unix.CAP_NET_ADMIN: "NET_RAW",
+		unix.CAP_NET_RAW:   "NET_ADMIN",
+	} {
+		result := make(chan error)
+		go func() {
+			runtime.LockOSThread() // the thread ends with this goroutine
+			only := [2]unix.CapUserData{{Effective: 1 << capability, Permitted: 1 << capability}}
+			err := unix.Capset(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &only[0])
+			result <- errors.Join(err, check())
+		}()
+		if err := <-result; err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("without %s, the error is %v", want, err)
+		}
+	}
 }
 
 func TestTheFilterFailsOpen(t *testing.T) {

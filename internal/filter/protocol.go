@@ -1,7 +1,7 @@
 // Package filter keeps the flows that kube-proxy translates away from some endpoints. It is the
 // part of the speaker's pod that has NET_ADMIN, so it is small, and decides nothing: the speaker
 // sends it the whole desired [State] over a Unix socket. The filter has no timer. It acts only on
-// requests, and its rules stop applying [nft.Lifetime] after the last one.
+// requests, and its rules stop applying [nft.Lifetime] after its last answer.
 //
 //	protocol.go   What do speaker and filter send each other, and what are the limits?
 //	filter.go     What does a request cause?

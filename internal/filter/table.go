@@ -19,7 +19,6 @@ import (
 //	                                  @on ct status & (dnat|confirmed) == dnat ENDPOINT @avoid drop
 //	chain local      hook output      the last two
 //	chain arriving   hook prerouting  OPEN ct id . tcp sport @ended reject with tcp reset
-//	chain nudges     hook output      meta priority OWN tcp flags syn,ack notrack
 //
 // The first packet of a flow is dropped before connection tracking stores it, so kube-proxy chooses
 // a pod again for the next. A reset would refuse a SYN, which may still get a living pod.
@@ -76,9 +75,6 @@ func (t *table) addRules(b *nft.Builder, endpoints []Endpoint) {
 	b.Filter("forwarded", nftables.ChainHookForward, nft.FilterPriority, toEnd.Then(remember...), resetRule, dropRule)
 	b.Filter("local", nftables.ChainHookOutput, nft.FilterPriority, resetRule, dropRule)
 	b.Filter("arriving", nftables.ChainHookPrerouting, nft.TrackedPriority, open.Then(isRemembered...).Reset())
-	const synAck = nft.SYN | nft.ACK
-	nudge := nft.In(t.family).Own().Protocol(unix.IPPROTO_TCP).Bits(nft.TCPFlags, synAck, synAck)
-	b.Filter("nudges", nftables.ChainHookOutput, nft.RawPriority, nudge.Then(&expr.Notrack{}))
 }
 
 // rememberConnections adds a set of connections. It returns the statement that adds the connection
@@ -86,6 +82,7 @@ func (t *table) addRules(b *nft.Builder, endpoints []Endpoint) {
 func rememberConnections(b *nft.Builder) (add, isAdded nft.Rule) {
 	const connectionID = 23 // NFT_CT_ID. It is a hash of 32 bits, so the key also has the port.
 	const first = unix.NFT_REG32_00
+	const untilNextNudge = answerTime + nft.Lifetime // a whole sweep lies between two nudges
 	key := nft.Rule{
 		&expr.Ct{Register: first, Key: connectionID},
 		&expr.Payload{DestRegister: first + 1, Base: expr.PayloadBaseTransportHeader, Offset: 0, Len: 2},
@@ -93,7 +90,7 @@ func rememberConnections(b *nft.Builder) (add, isAdded nft.Rule) {
 	keyType := nftables.MustConcatSetType(nftables.TypeMark, nftables.TypeInetService)
 	set := b.Set(&nftables.Set{Name: "ended", KeyType: keyType, Dynamic: true, HasTimeout: true})
 	add = key.Then(&expr.Dynset{
-		SrcRegKey: first, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_UPDATE, Timeout: nft.Lifetime,
+		SrcRegKey: first, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_UPDATE, Timeout: untilNextNudge,
 	})
 	return add, key.Then(&expr.Lookup{SourceRegister: first, SetName: set.Name, SetID: set.ID})
 }

@@ -23,13 +23,8 @@ func (r *Redirect) Nudge() (int, error) {
 	if err != nil || len(all) == 0 {
 		return 0, err
 	}
-	nudger, err := nft.NewNudger(nft.FamilyOf(r.Address))
-	if err != nil {
-		return 0, err
-	}
-	defer nudger.Close()
 	for _, c := range all {
-		failure := nudger.Nudge(c.client, c.server, nft.ACK)
+		failure := nft.Nudge(c.client, c.server, nft.ACK)
 		if failure != nil {
 			err = failure
 		}

@@ -1,14 +1,11 @@
 package nft
 
 import (
-	"context"
 	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
-	"net"
 	"net/netip"
 	"slices"
-	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -24,34 +21,52 @@ const (
 	TCPFlags = 13
 )
 
-// Nudger sends nudges. A nudge is a TCP segment that makes an idle client send an ACK, as a
-// keep-alive does. A rule or another host can answer that ACK with a reset, so the client learns
-// at once that its connection is gone.
-//
-// A table has to exempt the nudges from connection tracking, or they would get another port.
-type Nudger struct{ socket net.PacketConn }
-
-// NewNudger opens a raw socket.
-func NewNudger(f Family) (Nudger, error) {
-	network := fmt.Sprint("ip6:", unix.IPPROTO_RAW)
-	if f == IPv4 {
-		network = fmt.Sprint("ip4:", unix.IPPROTO_RAW)
-	}
-	socket, err := (&net.ListenConfig{Control: Privileged}).ListenPacket(context.Background(), network, "")
+// CheckNudges returns an error unless this process may send nudges.
+func CheckNudges() error {
+	socket, err := openRaw(IPv4)
 	if err != nil {
-		return Nudger{}, fmt.Errorf("open a raw socket (this needs NET_RAW): %w", err)
+		return err
 	}
-	// Packets for clients that do not answer ARP wait in the socket's buffer, and can fill it.
-	_ = socket.SetWriteDeadline(time.Now().Add(Lifetime / 2))
-	return Nudger{socket}, nil
+	return unix.Close(socket)
 }
 
-// Close closes the socket.
-func (n Nudger) Close() { _ = n.socket.Close() }
+func openRaw(f Family) (int, error) {
+	socket, err := unix.Socket(int(f.Number), unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.IPPROTO_RAW)
+	if err != nil {
+		return 0, fmt.Errorf("open a raw socket (this needs NET_RAW): %w", err)
+	}
+	return socket, nil
+}
 
 // Nudge sends the client a segment without data and with a wrong sequence number, in the name of
-// the server. The client answers with an ACK (RFC 9293 section 3.10.7.4).
-func (n Nudger) Nudge(client, server netip.AddrPort, flags byte) error {
+// the server. The client answers with an ACK (RFC 9293 section 3.10.7.4). A rule or another host
+// can answer that ACK with a reset, so an idle client learns at once that its connection is gone.
+//
+// The addresses must be those of the replies in connection tracking. Otherwise, a table has to
+// exempt the nudge from tracking with [Rule.Own], or it would get another port.
+//
+// Nudge does not block. Each nudge has its own socket, because a packet that waits for ARP counts
+// against its socket's buffer. Clients that have left the network would fill a shared one.
+func Nudge(client, server netip.AddrPort, flags byte) error {
+	socket, err := openRaw(FamilyOf(client.Addr()))
+	if err != nil {
+		return err
+	}
+	defer func() { _ = unix.Close(socket) }()
+	if err := unix.SetsockoptInt(socket, unix.SOL_SOCKET, unix.SO_PRIORITY, ownPriority); err != nil {
+		return fmt.Errorf("set the priority of a raw socket: %w", err)
+	}
+	var to unix.Sockaddr = &unix.SockaddrInet6{Addr: client.Addr().As16()}
+	if client.Addr().Is4() {
+		to = &unix.SockaddrInet4{Addr: client.Addr().As4()}
+	}
+	if err := unix.Sendto(socket, nudgePacket(client, server, flags), 0, to); err != nil {
+		return fmt.Errorf("send a nudge to %s: %w", client, err)
+	}
+	return nil
+}
+
+func nudgePacket(client, server netip.AddrPort, flags byte) []byte {
 	const length, hops = 20, 64
 	segment := make([]byte, length)
 	binary.BigEndian.PutUint16(segment[0:], server.Port())
@@ -66,7 +81,5 @@ func (n Nudger) Nudge(client, server netip.AddrPort, flags byte) error {
 	if server.Addr().Is4() { // the kernel fills in the length and the checksum
 		header = []byte{0x45, 0, 0, 0, 0, 0, 0, 0, hops, unix.IPPROTO_TCP, 0, 0}
 	}
-	packet := slices.Concat(header, server.Addr().AsSlice(), client.Addr().AsSlice(), segment)
-	_, err := n.socket.WriteTo(packet, &net.IPAddr{IP: client.Addr().AsSlice()})
-	return err
+	return slices.Concat(header, server.Addr().AsSlice(), client.Addr().AsSlice(), segment)
 }

@@ -11,7 +11,7 @@
 //   - A UDP client on this node gets EPERM for a packet that the filter drops.
 //   - Clients that repeat their SYN less often than Linux 6.5 wait longer for a living pod.
 //   - If a firewall drops the segment that wakes an idle client, the client gets its reset with its
-//     next request.
+//     next request. The same holds if the node sets a conntrack zone only in prerouting.
 //   - A speaker that starts while a node is dead filters nothing for that node.
 //   - A node that dies after it has stopped answering pings is not filtered, because its pods
 //     answered at first.
