@@ -24,6 +24,12 @@ func TestTheListOfSuitesMatchesTheTests(t *testing.T) {
 			t.Errorf("e2e/suites.txt lacks %s", directory)
 		}
 	}
+	// The filter can break all connections of a node, and only a kernel shows what it does.
+	for _, name := range tests["internal/filter"] {
+		if !slices.Contains(quick["internal/filter"], name) {
+			t.Errorf("e2e/suites.txt lacks %s: make check runs all tests of the filter", name)
+		}
+	}
 	for directory, names := range quick {
 		if tests[directory] == nil {
 			t.Errorf("e2e/suites.txt lists %s, which has no end-to-end tests", directory)
