@@ -169,7 +169,7 @@ func (w *wiring) addFiltering() {
 		ServicePorts: w.services.ServicePorts,
 		Zone:         func(ctx context.Context) string { return kube.Zone(ctx, w.mgr.GetClient(), o.node) },
 		Probe:        filtering.Answers,
-		OtherProxy:   func() string { return w.host.OtherProxy(layer2.Status().Signs.Proxy) },
+		OtherProxy:   w.host.OtherProxy,
 		Report: func(s lb.FilterStatus) {
 			w.reporter.State().UpdateNode(func(n *report.Node) { n.Filter = &s })
 		},

@@ -10,7 +10,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/herald-lb/herald/internal/fitness"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/lb"
@@ -37,8 +36,8 @@ type HostReport struct {
 	// mu guards proxy, and keeps an older report from replacing a newer one.
 	mu    sync.Mutex
 	proxy proxyMode
-	// last is the last report. It can be read while "mu" waits for kube-proxy.
-	last atomic.Pointer[lb.Host]
+	// otherProxy holds a string. It can be read while "mu" waits for kube-proxy.
+	otherProxy atomic.Value
 }
 
 // NewHostReport returns a HostReport that reads the Node from a cache, and reports in "state".
@@ -46,23 +45,15 @@ func NewHostReport(s HostSettings, nodes client.Reader, links *link.Watcher, sta
 	return &HostReport{settings: s, nodes: nodes, links: links, state: state, proxy: proxyMode{url: proxyModeURL}}
 }
 
-// Update reports the present state. On a node with the link of IPVS, it can wait for kube-proxy for
-// a second.
+// Update reports the present state. If the node may have another proxy, it can wait for kube-proxy
+// for a second.
 func (h *HostReport) Update(ctx context.Context) { h.report(ctx, false) }
 
 // OtherProxy names the node's proxy if that does not use the NAT of netfilter, and is empty
-// otherwise. Cilium has replaced kube-proxy if the check of kube-proxy has never worked.
-func (h *HostReport) OtherProxy(kubeProxy fitness.Evidence) string {
-	host := h.last.Load()
-	neverWorked := kubeProxy == fitness.Unchecked || kubeProxy == fitness.Silent
-	switch {
-	case host == nil:
-	case host.IPVS:
-		return "IPVS"
-	case host.Cilium && neverWorked:
-		return "Cilium"
-	}
-	return ""
+// otherwise.
+func (h *HostReport) OtherProxy() string {
+	name, _ := h.otherProxy.Load().(string)
+	return name
 }
 
 // refresh is like Update, but also notices a new mode of kube-proxy.
@@ -81,7 +72,11 @@ func (h *HostReport) report(ctx context.Context, askAgain bool) {
 	links := h.links.Links()
 	h.proxy.learn(ctx, links, askAgain)
 	host := describeHost(h.settings, links, kube.Node(&node), h.proxy.inUse(links))
-	h.last.Store(&host)
+	if host.IPVS {
+		h.otherProxy.Store("IPVS")
+	} else {
+		h.otherProxy.Store(h.proxy.replacement(links))
+	}
 	h.state.UpdateNode(func(n *report.Node) { n.Host = &host })
 }
 

@@ -19,6 +19,23 @@ const (
 	ciliumLink   = "cilium_host"
 )
 
+// proxyPlugins names the network plugins that can replace kube-proxy, by a link that they create.
+var proxyPlugins = map[string]string{
+	ciliumLink:    "Cilium",
+	"bpfin.cali":  "Calico in eBPF mode",
+	"ovn-k8s-mp0": "OVN-Kubernetes",
+}
+
+// proxyPlugin returns "" if the node has none of the proxyPlugins.
+func proxyPlugin(links []lb.Link) string {
+	for _, l := range links {
+		if name := proxyPlugins[l.Name]; name != "" {
+			return name
+		}
+	}
+	return ""
+}
+
 // holdsServices reports whether a link has the addresses of Services. A proxy that uses it adds at
 // least that of the Service "kubernetes".
 func holdsServices(links []lb.Link, name string) bool {
@@ -26,10 +43,11 @@ func holdsServices(links []lb.Link, name string) bool {
 	return slices.ContainsFunc(links, func(l lb.Link) bool { return l.Name == name && slices.ContainsFunc(l.Addrs, isGlobal) })
 }
 
-// proxyMode tells a link of IPVS that is in use from one that an earlier mode has left behind.
+// proxyMode tells a link of IPVS that is in use from one that an earlier mode has left behind,
+// and a network plugin that replaces kube-proxy from one that runs beside it.
 type proxyMode struct {
 	url string
-	// asked means that kube-proxy has been asked since the link got addresses.
+	// asked means that kube-proxy has been asked since such a link appeared.
 	asked bool
 	// last is the last answer of kube-proxy. It outlasts a restart of kube-proxy.
 	last string
@@ -37,13 +55,24 @@ type proxyMode struct {
 
 // inUse reports whether the link is in use. Without an answer of kube-proxy, a link with addresses is.
 func (p *proxyMode) inUse(links []lb.Link) bool {
-	return holdsServices(links, lb.IPVSLink) && p.last != "iptables" && p.last != "nftables"
+	return holdsServices(links, lb.IPVSLink) && !p.usesNAT()
 }
 
-// learn asks kube-proxy if the link has addresses. Unless "again" is set, it asks only once.
+func (p *proxyMode) usesNAT() bool { return p.last == "iptables" || p.last == "nftables" }
+
+// replacement names the network plugin that has replaced kube-proxy, if any. The health port does
+// not tell, because these plugins can serve it, too.
+func (p *proxyMode) replacement(links []lb.Link) string {
+	if p.usesNAT() {
+		return ""
+	}
+	return proxyPlugin(links)
+}
+
+// learn asks kube-proxy if the links leave a doubt. Unless "again" is set, it asks only once.
 func (p *proxyMode) learn(ctx context.Context, links []lb.Link, again bool) {
 	switch {
-	case !holdsServices(links, lb.IPVSLink):
+	case !holdsServices(links, lb.IPVSLink) && proxyPlugin(links) == "":
 		p.asked = false
 		p.last = ""
 	case again || !p.asked:

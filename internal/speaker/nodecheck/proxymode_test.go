@@ -61,3 +61,26 @@ func TestOtherProxiesAreReported(t *testing.T) {
 		t.Error("a link without the addresses of Services counts")
 	}
 }
+
+func TestAPluginIsTheProxyUnlessKubeProxyTellsItsMode(t *testing.T) {
+	for _, c := range []struct{ link, answer, want string }{
+		{ciliumLink, "", "Cilium"},
+		{ciliumLink, "ok", "Cilium"},
+		{ciliumLink, "iptables", ""},
+		{ciliumLink, "nftables", ""},
+		{"bpfin.cali", "", "Calico in eBPF mode"},
+		{"ovn-k8s-mp0", "", "OVN-Kubernetes"},
+		{"cni0", "", ""},
+	} {
+		proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			_, _ = io.WriteString(w, c.answer)
+		}))
+		p := &proxyMode{url: proxy.URL}
+		links := []lb.Link{{Name: c.link}}
+		p.learn(t.Context(), links, false)
+		proxy.Close()
+		if got := p.replacement(links); got != c.want {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}
