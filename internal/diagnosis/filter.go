@@ -42,7 +42,9 @@ func explainFilter(state lb.FilterState) (cause, remedy string) {
 	case lb.FilterNotRunning:
 		return "its container does not answer", "Read the log of the container filter in the speaker's pod."
 	case lb.FilterRefused:
-		return "the kernel refuses its rules", "Use a kernel with nftables, and let the container filter have NET_ADMIN."
+		return "the kernel refuses its rules",
+			"Load the kernel modules nf_tables, nft_ct, nft_reject_inet and nf_conntrack_netlink " +
+				"on the node, and let the container filter have NET_ADMIN and NET_RAW."
 	case lb.FilterNoEffect:
 		return "the proxy does not use netfilter's NAT", "Use kube-proxy in nftables or iptables mode, or give clients timeouts or TCP keepalives."
 	}

@@ -462,7 +462,7 @@ func (d *Driver) ping(to liveness.Target) {
 	}
 	if err != nil && !d.pingErrorLogged {
 		d.pingErrorLogged = true
-		level.Info(d.logger).Log("msg", "cannot ping other nodes", "error", err)
+		level.Error(d.logger).Log("msg", "cannot ping other nodes", "error", err)
 	}
 }
 

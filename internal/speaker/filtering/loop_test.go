@@ -27,6 +27,7 @@ type world struct {
 	loop    *Loop
 	changed wake.Signal
 	events  speakertest.Events
+	logged  strings.Builder
 
 	mu       sync.Mutex
 	failures driver.Failures
@@ -54,7 +55,7 @@ func inWorld(t *testing.T, s Settings, test func(*world)) {
 	s.Node = "a"
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{t: t, changed: wake.New(), events: speakertest.Events{}, backends: []lb.Backend{podOnB, podOnC}}
-		w.loop = New(log.NewNopLogger(), s, Dependencies{
+		w.loop = New(log.NewLogfmtLogger(&w.logged), s, Dependencies{
 			Layer2: w, Filter: w, ServicePorts: w.servicePorts, Probe: w.probe, Events: w.events,
 			Zone: func(context.Context) string { return "" },
 			OtherProxy: func() (name string) {
@@ -306,6 +307,10 @@ func TestTheStatusSaysWhyTheFilterDoesNotWork(t *testing.T) {
 			})
 			w.fail("a", "b")
 			w.after(time.Minute, reset)
+			isFault := want != lb.FilterWorking && want != lb.FilterLeftOut
+			if strings.Contains(w.logged.String(), "level=error") != isFault {
+				w.t.Errorf("%s: the log is:\n%s", want, &w.logged)
+			}
 			works := want == lb.FilterWorking
 			if w.status.State != want || w.loop.Metrics().Up != works || (len(w.events) > 0) != works {
 				w.t.Errorf("want %s: status %+v, metrics %+v, events %q", want, w.status, w.loop.Metrics(), w.events)

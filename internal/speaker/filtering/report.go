@@ -64,7 +64,7 @@ func (r *reporter) applied(state filter.State, result filter.Result, err error, 
 	if status.State != r.status.State { // a message can differ each time, for example by a port
 		r.status = status
 		r.report(status)
-		level.Info(r.logger).Log("msg", "the filter has a new state", "state", status.State, "detail", status.Message)
+		r.logStatus()
 	}
 
 	r.mu.Lock()
@@ -78,6 +78,16 @@ func (r *reporter) applied(state filter.State, result filter.Result, err error, 
 	m.Dropped += result.Dropped
 	m.Resets += result.Resets
 	m.Deleted += result.Deleted
+}
+
+func (r *reporter) logStatus() {
+	switch s := r.status; s.State {
+	case lb.FilterWorking, lb.FilterLeftOut:
+		level.Info(r.logger).Log("msg", "the filter has a new state", "state", s.State)
+	default:
+		level.Error(r.logger).Log("msg", "the filter for dead pods does not work; run kubectl herald doctor",
+			"state", s.State, "detail", s.Message)
+	}
 }
 
 func lacksVolume(socket string) bool {
