@@ -18,6 +18,7 @@ func TestHintsAboutFailoverOverBGP(t *testing.T) {
 		bfd             *lb.BFDProfile
 		negotiated      *v1beta1.BGPNegotiated
 		priorityRefused bool
+		restartOff      bool
 		want            string
 	}{
 		"the default":       {hold: 90 * time.Second, want: holdTime},
@@ -28,6 +29,7 @@ func TestHintsAboutFailoverOverBGP(t *testing.T) {
 			hold: 90 * time.Second, negotiated: &v1beta1.BGPNegotiated{HoldTimeSeconds: 9, RouterOffersGracefulRestart: true},
 		},
 		"no graceful restart": {negotiated: &v1beta1.BGPNegotiated{HoldTimeSeconds: 9}, want: restart},
+		"none is wanted":      {negotiated: &v1beta1.BGPNegotiated{HoldTimeSeconds: 9}, restartOff: true},
 		"no priority":         {bfd: &lb.BFDProfile{}, priorityRefused: true, want: priority},
 		"BFD was removed":     {hold: 9 * time.Second, priorityRefused: true},
 	} {
@@ -37,7 +39,7 @@ func TestHintsAboutFailoverOverBGP(t *testing.T) {
 		})
 		peer := lb.Peer{Name: "tor", Nodes: []lb.NodeName{"node1"}, BFD: c.bfd}
 		peer.HoldTime = c.hold
-		peer.GracefulRestart = true
+		peer.GracefulRestart = !c.restartOff
 		d.View.Config.Peers = []lb.Peer{peer}
 		d.View.Config.BGPAdvertisements = []lb.BGPAdvertisement{{}}
 		var got string
