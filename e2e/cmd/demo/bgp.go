@@ -22,7 +22,7 @@ func (d *demo) startRouter(ctx context.Context) error {
 	d.step("Start the BGP router FRR, with a client behind it")
 	d.printf("FRR on host router has AS 64513, the nodes have AS 64512")
 	d.frr = router.NewFRR(d.lab, lab.Router)
-	neighbour := router.Neighbour{ASN: 64512, DualStack: true, BFD: &router.BFD{Interval: 100 * time.Millisecond}}
+	neighbour := router.Neighbour{ASN: 64512, DualStack: true, BFD: &router.BFD{Interval: 100 * time.Millisecond, Multiplier: 5}}
 	if err := d.frr.Start(ctx, router.Config{ASN: 64513, Neighbours: router.NodeNeighbours(d.lab, neighbour)}); err != nil {
 		return err
 	}

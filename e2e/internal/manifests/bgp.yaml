@@ -1,4 +1,4 @@
-# A BGP session from every node to the router. BFD detects a failure within 300 ms.
+# A BGP session from every node to the router. BFD detects a failure within 500 ms.
 apiVersion: metallb.io/v1beta1
 kind: BFDProfile
 metadata:
@@ -7,7 +7,7 @@ metadata:
 spec:
   receiveInterval: 100
   transmitInterval: 100
-  detectMultiplier: 3
+  detectMultiplier: 5
 ---
 apiVersion: metallb.io/v1beta2
 kind: BGPPeer

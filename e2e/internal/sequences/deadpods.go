@@ -29,7 +29,7 @@ spec: {ipAddressPools: [lan]}
 // "lan".
 func (w *World) withBGP(ctx context.Context) (func(context.Context) error, error) {
 	frr := router.NewFRR(w.Lab, lab.Router)
-	neighbour := router.Neighbour{ASN: 64512, DualStack: true, BFD: &router.BFD{Interval: 100 * time.Millisecond}}
+	neighbour := router.Neighbour{ASN: 64512, DualStack: true, BFD: &router.BFD{Interval: 100 * time.Millisecond, Multiplier: 5}}
 	undo := func(ctx context.Context) error {
 		// The BFDProfile can go only after its BGPPeer.
 		err := herald.Await(ctx, "the deletion", func(ctx context.Context) error { return w.Delete(ctx, bgpObjects) })

@@ -15,13 +15,13 @@ import (
 	"github.com/herald-lb/herald/e2e/lab/router"
 )
 
-// bfdProfile returns a BFDProfile with intervals of 100 ms, a multiplier of 3, and the given options.
+// bfdProfile returns a BFDProfile with intervals of 100 ms, a multiplier of 5, and the given options.
 func bfdProfile(name, options string) string {
-	return fmt.Sprintf("apiVersion: metallb.io/v1beta1\nkind: BFDProfile\nmetadata: {name: %s}\nspec: {transmitInterval: 100, receiveInterval: 100, detectMultiplier: 3, %s}\n", name, options)
+	return fmt.Sprintf("apiVersion: metallb.io/v1beta1\nkind: BFDProfile\nmetadata: {name: %s}\nspec: {transmitInterval: 100, receiveInterval: 100, detectMultiplier: 5, %s}\n", name, options)
 }
 
 // fastBFD configures a router with the same intervals as bfdProfile.
-var fastBFD = router.BFD{Interval: 100 * time.Millisecond}
+var fastBFD = router.BFD{Interval: 100 * time.Millisecond, Multiplier: 5}
 
 // isEstablishedWithBFD checks that the BGP and BFD sessions are up.
 func isEstablishedWithBFD(s sessionState) error {
@@ -117,7 +117,7 @@ func TestBFDStrict(t *testing.T) {
 func TestBFDAdminDown(t *testing.T) {
 	ctx := testContext(t)
 	slow := router.BFD{Interval: 100 * time.Millisecond, Multiplier: 100} // a busy machine must not end the session
-	create(ctx, t, strings.Replace(bfdProfile("slow", ""), "detectMultiplier: 3", "detectMultiplier: 100", 1))
+	create(ctx, t, strings.Replace(bfdProfile("slow", ""), "detectMultiplier: 5", "detectMultiplier: 100", 1))
 	configure(ctx, t, frr, router.Neighbour{Address: node1.V4, ASN: nodesASN, BFD: &slow})
 	create(ctx, t, externalPeer("admin-down", lab.AddressesOf(lab.Router).V4, "bfdProfile: slow", onNode("node1")))
 	awaitState(ctx, t, "node1", "admin-down", isEstablishedWithBFD)

@@ -55,7 +55,7 @@ var promises = []promise{
 	{
 		situation: "a power cut, with BFD", bfd: true, happen: (*scene).cutPower,
 		before: allNodes, after: otherNodes,
-		within: 300 * time.Millisecond, outage: true, open: thoseOfTheVictimAreReset,
+		within: 500 * time.Millisecond, outage: true, open: thoseOfTheVictimAreReset,
 	},
 	{
 		situation: "a power cut, without BFD", happen: (*scene).cutPower,

@@ -20,7 +20,7 @@ import (
 
 // overBGP has graceful restart, as the page Upgrade recommends. BFD waits for three seconds,
 // because a busy machine can delay the router.
-var overBGP = strings.Replace(manifests.BGP, "detectMultiplier: 3\n", "detectMultiplier: 30\n", 1)
+var overBGP = strings.Replace(manifests.BGP, "detectMultiplier: 5\n", "detectMultiplier: 30\n", 1)
 
 func TestUpgradeAndRollbackUnderTraffic(t *testing.T) {
 	ctx, u := begin(t)

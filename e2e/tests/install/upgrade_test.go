@@ -29,9 +29,9 @@ metadata: {name: new, namespace: metallb-system}
 spec: {addresses: [10.200.0.0/16], autoAssign: false}
 `
 
-// withSlowBFD lets BFD wait for three seconds instead of 300 ms. A busy machine can delay the
-// router for longer than 300 ms, and then all nodes lose their routes at once.
-var withSlowBFD = strings.NewReplacer("detectMultiplier: 3\n", "detectMultiplier: 30\n")
+// withSlowBFD lets BFD wait for three seconds instead of 500 ms. A busy machine can delay the
+// router for longer than 500 ms, and then all nodes lose their routes at once.
+var withSlowBFD = strings.NewReplacer("detectMultiplier: 5\n", "detectMultiplier: 30\n")
 
 // Clients on the LAN and behind a router open connections while Herald is downgraded to another
 // version and upgraded again.

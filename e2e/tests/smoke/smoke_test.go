@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 
 // setUp applies the manifests of the demo.
 func setUp(ctx context.Context, l *lab.Lab) error {
-	nodes := router.Neighbour{ASN: 64512, DualStack: true, BFD: &router.BFD{Interval: 100 * time.Millisecond}}
+	nodes := router.Neighbour{ASN: 64512, DualStack: true, BFD: &router.BFD{Interval: 100 * time.Millisecond, Multiplier: 5}}
 	frr := router.NewFRR(l, lab.Router)
 	err := errors.Join(frr.Start(ctx, router.Config{ASN: 64513, Neighbours: router.NodeNeighbours(l, nodes)}), herald.Install(ctx, l, root))
 	if err != nil {

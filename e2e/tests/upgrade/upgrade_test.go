@@ -115,7 +115,7 @@ func install(ctx context.Context, t *testing.T, dir string) {
 	must.Succeed(t, herald.AwaitReady(ctx, cluster))
 
 	// BFD waits for three seconds, because a busy machine can delay the router.
-	overBGP := strings.Replace(manifests.BGP, "detectMultiplier: 3\n", "detectMultiplier: 30\n", 1)
+	overBGP := strings.Replace(manifests.BGP, "detectMultiplier: 5\n", "detectMultiplier: 30\n", 1)
 	bfd := &router.BFD{Interval: 100 * time.Millisecond, Multiplier: 30}
 	nodes := router.NodeNeighbours(cluster, router.Neighbour{ASN: 64512, DualStack: true, BFD: bfd})
 	frr := router.NewFRR(cluster, lab.Router)
