@@ -28,6 +28,7 @@ type Options struct {
 	Dial    Dial
 	Address netip.AddrPort
 	Path    string        // request this path over HTTP instead of only connecting
+	Host    string        // the header Host of that request; default: Address
 	Every   time.Duration // time between attempts; default: 10 ms
 	Timeout time.Duration // of one attempt; default: 250 ms, well below TCP's retransmission after 1 s
 	// AllowSlow is for tests in which no connection may fail, even on a busy machine. Connections
@@ -108,7 +109,7 @@ func (o Options) try() (string, error) {
 	if err := conn.SetDeadline(deadline); err != nil {
 		return "", err
 	}
-	return get(conn, o.Path, o.Address.String())
+	return get(conn, o.Path, cmp.Or(o.Host, o.Address.String()))
 }
 
 // checkNoneLost returns an error if the kernel has retransmitted a packet, as it does after a

@@ -51,6 +51,9 @@ func buildImages(ctx context.Context, source, staging string) error {
 	return nil
 }
 
+// WriteImage writes the archive of an image whose program needs no library.
+func WriteImage(file, ref, program string) error { return writeImage(file, ref, program) }
+
 // writeImage writes an image with one static program and other files, in the format of docker save
 // (Docker Image Specification v1.2).
 func writeImage(file, ref, program string, others ...entry) error {
@@ -79,7 +82,7 @@ func programLayer(program string, others []entry) ([]byte, error) {
 		return nil, err
 	}
 	entries := append([]entry{{filepath.Base(program), 0o755, data}}, others...)
-	if loader := loaderOf(data); loader != "" { // the programs of conda-forge need it, but no library
+	if loader := LoaderOf(program); loader != "" { // the programs of conda-forge need it, but no library
 		if data, err = os.ReadFile(loader); err != nil {
 			return nil, err
 		}
@@ -88,10 +91,14 @@ func programLayer(program string, others []entry) ([]byte, error) {
 	return tarOf(entries...)
 }
 
-// loaderOf returns the path of the dynamic loader that a program needs, or "".
-func loaderOf(program []byte) string {
-	file, err := elf.NewFile(bytes.NewReader(program))
-	if err != nil || file.Section(".interp") == nil {
+// LoaderOf returns the path of the dynamic loader that a program needs, or "".
+func LoaderOf(program string) string {
+	file, err := elf.Open(program)
+	if err != nil {
+		return ""
+	}
+	defer file.Close()
+	if file.Section(".interp") == nil {
 		return ""
 	}
 	path, _ := file.Section(".interp").Data()

@@ -19,6 +19,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
+
+	"github.com/herald-lb/herald/e2e/lab/binaries"
 )
 
 // container runs the program of a container and restarts it when it exits, unless the restartPolicy
@@ -87,6 +89,9 @@ func (c *container) startScript(volumes []volume) string {
 	fmt.Fprintf(&s, "set -e; mkdir -p %[1]s; mount -t tmpfs root %[1]s; mkdir %[1]s/proc %[1]s/sys %[1]s/dev %[1]s/tmp\n", root)
 	fmt.Fprintf(&s, "mount --rbind /proc %[1]s/proc; mount --rbind /sys %[1]s/sys; mount --rbind /dev %[1]s/dev\n", root)
 	fmt.Fprintf(&s, "touch %[1]s/program; mount --bind %[2]s %[1]s/program\n", root, c.program)
+	if loader := binaries.LoaderOf(c.program); loader != "" { // for the programs of conda-forge
+		fmt.Fprintf(&s, "install -D %[2]s %[1]s%[2]s\n", root, loader)
+	}
 	for _, v := range volumes {
 		fmt.Fprintf(&s, "mkdir -p %[1]s%[2]s; mount --bind %[3]s %[1]s%[2]s\n", root, v.path, v.dir)
 	}

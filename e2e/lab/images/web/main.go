@@ -6,6 +6,9 @@
 //	GET /client    source address of the request
 //	GET /large     16 KiB, which need several packets
 //	GET /clock     the time in RFC 3339, on a new line every 250 ms, without an end
+//	GET /way       name of the node, source address, and the header X-Forwarded-For
+//	GET /download  the same on a new line every 250 ms, without an end
+//	GET /socket    a WebSocket that answers each line with the same
 //
 // The environment variables POD_NAME, NODE_NAME and PORT (default 8080) configure the server. The
 // server also answers UDP datagrams on PORT with the name of the pod. It serves HTTP on port 80
@@ -13,6 +16,7 @@
 package main
 
 import (
+	"bufio"
 	"cmp"
 	"errors"
 	"fmt"
@@ -24,6 +28,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"golang.org/x/net/websocket"
 )
 
 func main() {
@@ -57,18 +63,31 @@ func handler(pod, node string) http.Handler {
 	handle("/node", func(*http.Request) string { return node })
 	handle("/client", func(r *http.Request) string { return r.RemoteAddr })
 	handle("/large", func(*http.Request) string { return strings.Repeat("x", 16<<10) })
-	mux.HandleFunc("/clock", streamTime)
+	mux.Handle("/clock", stream(func(*http.Request) string { return time.Now().Format(time.RFC3339Nano) }))
+
+	way := func(r *http.Request) string {
+		return node + " " + r.RemoteAddr + " " + r.Header.Get("X-Forwarded-For")
+	}
+	handle("/way", way)
+	mux.Handle("/download", stream(way))
+	mux.Handle("/socket", websocket.Handler(func(conn *websocket.Conn) {
+		for lines := bufio.NewScanner(conn); lines.Scan(); {
+			fmt.Fprintln(conn, way(conn.Request()))
+		}
+	}))
 	return mux
 }
 
-// streamTime serves clients that only receive.
-func streamTime(w http.ResponseWriter, _ *http.Request) {
-	for {
-		fmt.Fprintln(w, time.Now().Format(time.RFC3339Nano))
-		if err := http.NewResponseController(w).Flush(); err != nil {
-			return
+// stream serves clients that only receive.
+func stream(line func(*http.Request) string) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		for {
+			fmt.Fprintln(w, line(r))
+			if err := http.NewResponseController(w).Flush(); err != nil {
+				return
+			}
+			time.Sleep(250 * time.Millisecond)
 		}
-		time.Sleep(250 * time.Millisecond)
 	}
 }
 
