@@ -17,10 +17,11 @@ hugo) module=tools/website package=github.com/gohugoio/hugo prebuilt=hugo=0.162.
 # conda-forge has Helm 3 only up to 3.19, which cannot roll a migration back: https://github.com/helm/helm/pull/31412
 helm3) module=tools/helm package=helm.sh/helm/v3/cmd/helm ;;
 helm4) module=tools/helm package=helm.sh/helm/v4/cmd/helm prebuilt=kubernetes-helm=4.2.0 program=helm ;;
-# Argo CD, with the Helm and the Redis that it needs. These are never compiled.
+# Argo CD, with the Helm and the Redis that it needs, and Traefik. These are never compiled.
 argocd) prebuilt=argocd-cli=3.4.3 ;;
 argocd-helm) prebuilt=kubernetes-helm=3.19 program=helm ;;
 redis-server) prebuilt=redis-server=8 ;;
+traefik) prebuilt=traefik=3.7.1 ;;
 *) echo "tools/tool.sh: there is no tool $name." >&2 && exit 2 ;;
 esac
 

@@ -60,7 +60,7 @@ spec:
 
 // applications are the reader's own, with their ports. The lab's web server imitates them, and also
 // listens on port 80. The application "web" comes from the page Start.
-var applications = map[string]int{"mail": 25, "dns": 53, "downloads": 8080, "ingress": 8443}
+var applications = map[string]int{"mail": 25, "dns": 53, "downloads": 8080, "ingress": 8000}
 
 const application = `
 apiVersion: apps/v1
@@ -75,7 +75,7 @@ spec:
       - name: server
         image: nginx
         env: [{name: PORT, value: "%[2]d"}]
-        ports: [{name: https, containerPort: %[2]d}]
+        ports: [{name: http, containerPort: %[2]d}]
 `
 
 // apiServer stands in for the static pods of kubeadm. The suite "kubeadm" has the real ones.
