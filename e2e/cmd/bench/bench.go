@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -114,7 +115,9 @@ func (t *trial) addSpread(name, unit string, s spread) {
 func (t *trial) up(ctx context.Context, o lab.Options) (err error) {
 	o.Name, t.bulk = t.lab, nil
 	if o.Light {
-		o.Programs = herald.Programs(t.tested)
+		programs := herald.Programs(t.tested)
+		maps.Copy(programs, o.Programs)
+		o.Programs = programs
 	}
 	t.cluster, err = lab.Up(ctx, o)
 	return err

@@ -59,6 +59,18 @@ var experiments = []experiment{
 		simulated: lightNodes, compared: true, together: true, runs: 2,
 		measure: sideBySide(busyPower("physical", ""), busyPower("virtual", "1s")),
 	},
+	{
+		name: "ingress", what: "the owner loses power: requests through Traefik that fail",
+		simulated: lightNodes, compared: true, together: true, runs: 2, measure: ingressPower(1),
+	},
+	{
+		name: "ingress-30", what: "the same with 30 applications",
+		simulated: lightNodes, compared: true, together: true, runs: 1, measure: ingressPower(30),
+	},
+	{
+		name: "ingress-rest", what: "1,000 Ingresses at rest: API requests and memory of the controller",
+		compared: true, together: true, measure: ingressRest,
+	},
 	{name: "burst", what: "until 1,000 new Services have an address, in a complete cluster", simulated: lightNodes, compared: true, runs: 3, measure: sequence("burst")},
 	{name: "bgp-cable", what: "BGP: the cable of a node is pulled, with and without BFD", simulated: lightNodes, runs: 10, measure: bgpCable},
 	{name: "bgp-moves", what: "BGP: open connections during planned changes", simulated: lightNodes, runs: 5, measure: bgpMoves},

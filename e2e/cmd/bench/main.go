@@ -32,7 +32,7 @@ func parseOptions() (o options) {
 	flag.BoolVar(&o.trace, "trace", false, "print what happens in each run of the experiment homelab")
 	flag.IntVar(&o.runs, "runs", 0, "number of runs (default: depends on the experiment)")
 	flag.IntVar(&o.services, "services", allServices, "size of the largest experiments; the smaller ones shrink in proportion")
-	flag.DurationVar(&o.idle, "idle", time.Minute, "how long to measure at rest, and in each phase of busy-soak")
+	flag.DurationVar(&o.idle, "idle", time.Minute, "how long to measure at rest, through Traefik, and in each phase of busy-soak")
 	flag.StringVar(&o.lab, "lab", "bench", "name of the lab")
 	flag.StringVar(&o.root, "root", "..", "root directory of the repository")
 	flag.Usage = func() {
