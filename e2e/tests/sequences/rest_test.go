@@ -27,13 +27,15 @@ func countPings(ctx context.Context, node lab.Host) (int, error) {
 	return strconv.Atoi(strings.TrimSpace(text))
 }
 
-// awaitPings waits until a node sends between "least" and "most" pings a second.
-func awaitPings(ctx context.Context, node lab.Host, least, most float64) error {
-	return herald.Await(ctx, fmt.Sprintf("%s to send %g to %g pings a second", node, least, most), func(ctx context.Context) error {
+const observed = "node3"
+
+// awaitPings waits until the observed node sends between "least" and "most" pings a second.
+func awaitPings(ctx context.Context, least, most float64) error {
+	return herald.Await(ctx, fmt.Sprintf("%s to send %g to %g pings a second", observed, least, most), func(ctx context.Context) error {
 		began := time.Now()
-		before, errBefore := countPings(ctx, node)
+		before, errBefore := countPings(ctx, observed)
 		time.Sleep(3 * time.Second)
-		after, errAfter := countPings(ctx, node)
+		after, errAfter := countPings(ctx, observed)
 		if err := errors.Join(errBefore, errAfter); err != nil {
 			return err
 		}
@@ -67,13 +69,12 @@ func setTolerance(ctx context.Context, change string) error {
 func TestPingsAtRest(t *testing.T) {
 	ctx := herald.Begin(t, world.Lab)
 	expose(ctx, t, "web", "192.168.10.234")
-	must.Succeed(t, awaitPings(ctx, "node3", 16, 46))
+	must.Succeed(t, awaitPings(ctx, 16, 46))
 }
 
 // loseNode cuts off node2. So the released speaker is once a witness beside a new one, and once the
 // victim. The nodes have two networks, and the check of the pod network adds a ping every 2 s.
 func TestPingsFollowTheNeedBesideAReleasedSpeaker(t *testing.T) {
-	const observed = "node3"
 	released := must.Get(herald.BuildCommit(t.Context(), root, herald.Released, "binaries"))(t)
 	must.Succeed(t, restartSpeakerFrom(t.Context(), root, observed)) // after an earlier test, it may distrust its pings to node2
 	for _, old := range []lab.Host{"node1", "node2"} {
@@ -86,15 +87,15 @@ func TestPingsFollowTheNeedBesideAReleasedSpeaker(t *testing.T) {
 			must.Succeed(t, setTolerance(ctx, "=1s"))
 			must.Succeed(t, restartSpeakerFrom(ctx, released, old))
 			marks := must.Get(world.CountMarks(ctx))(t)
-			must.Succeed(t, awaitPings(ctx, observed, 0, 1))
+			must.Succeed(t, awaitPings(ctx, 0, 1))
 			expose(ctx, t, "web", "192.168.10.246")
-			must.Succeed(t, awaitPings(ctx, observed, 6, 24))
+			must.Succeed(t, awaitPings(ctx, 6, 24))
 			if now := must.Get(world.CountMarks(ctx))(t); now != marks {
 				t.Errorf("%d pods were marked, although all nodes work", now-marks)
 			}
 			loseNode(ctx, t)
 			must.Succeed(t, setTolerance(ctx, "-"))
-			must.Succeed(t, awaitPings(ctx, observed, 25, 90)) // the released speaker has no tolerance
+			must.Succeed(t, awaitPings(ctx, 25, 90)) // the released speaker has no tolerance
 			must.Succeed(t, world.AwaitCalm(ctx))
 			loseNode(ctx, t)
 		})
