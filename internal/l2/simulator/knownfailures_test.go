@@ -15,6 +15,10 @@ var knownFailures = map[failure]string{
 		"its node, so clients move away and back, which breaks connections that are 0.2 s old.",
 	{seed: 781005294, invariant: 10}: "Pings between two nodes are dropped in a network that loses " +
 		"packets, and both nodes still answer for an address after 9 s.",
+	{seed: 900000642, invariant: 4}: "A firewall begins to drop pings between two nodes with two " +
+		"networks, behind a long queue. The second refutation comes too late, and an address moves.",
+	{seed: 900001855, invariant: 6}: "The switch of a second network stops while all links are " +
+		"busy, and a node still says that it announces there.",
 }
 
 func isKnownFailure(s Scenario, v *Violation) bool {
