@@ -7,7 +7,8 @@ COPY . .
 ARG VERSION=devel
 ARG COMMIT=unknown
 RUN CGO_ENABLED=0 go build -trimpath -buildvcs=false -o / \
-    -ldflags "-s -w -X github.com/herald-lb/herald/internal/process/version.Version=${VERSION} -X github.com/herald-lb/herald/internal/process/version.Commit=${COMMIT}" \
+    -ldflags "-s -w -X github.com/herald-lb/herald/internal/process/version.Version=${VERSION} \
+    -X github.com/herald-lb/herald/internal/process/version.Commit=${COMMIT}" \
     ./controller ./speaker ./cmd/herald-filter
 
 FROM scratch AS controller

@@ -225,7 +225,7 @@ test: need-go ## Run the unit tests; as root, also build Herald and cut the powe
 	fi
 
 .PHONY: check
-check: need-cluster test ## Run "make test", lint, the long random tests, the race detector, the tests of chart and website, and one lab test of each capability (root)
+check: need-cluster test ## Run "make test", lint, the full unit tests, and one lab test of each capability (root)
 	@$(MAKE) check-rest
 
 .PHONY: check-rest
@@ -239,7 +239,8 @@ test-pure-tools:
 	@$(MAKE) -j2 --output-sync=target test-pure test-tools
 
 .PHONY: test-all
-test-all: $(if $(filter fuzz,$(SUITE)),need-go,need-cluster) ## Run "make check" and all long suites; SUITE=NAME runs only one: fuzz, oldest, newest, or one in e2e/suites.txt (root)
+test-all: $(if $(filter fuzz,$(SUITE)),need-go,need-cluster)
+test-all: ## Run "make check" and all long suites; SUITE=NAME runs only one: fuzz, oldest, newest, or one in e2e/suites.txt (root)
 ifeq ($(SUITE),)
 	@tools/steps.sh --keep-going check fuzz test-suites test-oldest test-newest
 else ifeq ($(SUITE),fuzz)
@@ -350,7 +351,7 @@ SEEDS ?= 5000
 SIMULATOR = cd internal/l2/simulator && go test -vet=off -count=1 -timeout 0 -v
 
 .PHONY: simulate
-simulate: ## Check the prices of layer 2, then simulate new seeds for 10 minutes; SEED=N prints the story of one scenario; options: SIMULATE="-for 1h -first N -store testdata"
+simulate: ## Check the prices of layer 2, then simulate new seeds for 10 minutes; options: SEED=N, SIMULATE="-for 1h -first N -store testdata"
 	$(SIMULATOR) $(if $(SEED),-run '^TestStory$$' -seed $(SEED),-run '^Test(FixedSeeds|KnownFailures|NewSeeds)$$' -for 10m -first $$(date +%s)000000) $(SIMULATE)
 
 .PHONY: prices
@@ -386,7 +387,8 @@ demo-down: ## Delete the cluster of the demo (root)
 ##@ Lint
 
 .PHONY: lint
-lint: lint-go lint-repository lint-generated lint-workflows lint-vulnerabilities ## Check formatting, code, imports, documents, generated files, workflows and vulnerabilities
+lint: lint-go lint-repository lint-generated lint-workflows lint-vulnerabilities
+lint: ## Check formatting, code, imports, documents, generated files, workflows and vulnerabilities
 
 .PHONY: format
 format: ## Format the Go code with gofumpt

@@ -91,7 +91,9 @@ test('a keyboard reaches each link and table', async () => {
       await page.keyboard.press('Tab')
       reached.add(await page.evaluate(() => document.activeElement.ariaLabel ?? document.activeElement.textContent.trim()))
     }
-    for (const name of ['Herald', 'Nodes', 'Pools', 'Services', 'Time line', 'default/web']) assert.ok(reached.has(name), `${name} is not among ${[...reached]}`)
+    for (const name of ['Herald', 'Nodes', 'Pools', 'Services', 'Time line', 'default/web']) {
+      assert.ok(reached.has(name), `${name} is not among ${[...reached]}`)
+    }
   })
 })
 
@@ -130,7 +132,11 @@ test('the page with 10,000 Services opens and scrolls', async (t) => {
       }
       return times.sort((a, b) => a - b)
     })
-    t.diagnostic(`10,000 Services: page received after ${Math.round(response)} ms, first paint after ${Math.round(paint)} ms, ${size} bytes, ${await page.evaluate(() => document.querySelectorAll('*').length)} elements, frames while scrolling: median ${Math.round(frames[frames.length >> 1])} ms, longest ${Math.round(frames.at(-1))} ms`)
+    const elements = await page.evaluate(() => document.querySelectorAll('*').length)
+    t.diagnostic(`10,000 Services: page received after ${Math.round(response)} ms, ` +
+      `first paint after ${Math.round(paint)} ms, ${size} bytes, ${elements} elements, ` +
+      `frames while scrolling: median ${Math.round(frames[frames.length >> 1])} ms, ` +
+      `longest ${Math.round(frames.at(-1))} ms`)
     await page.getByRole('heading', { name: 'Moves' }).scrollIntoViewIfNeeded()
     assert.equal(await page.getByRole('img', { name: /outage duration of each move/ }).isVisible(), true)
   })

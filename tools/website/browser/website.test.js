@@ -12,7 +12,9 @@ import { checkAccessibility, checkWidth, desktop, patience, phone, visit } from 
 const build = fileURLToPath(new URL('../../../build/', import.meta.url))
 
 // The sitemap lists all pages. The start page has the shortest path.
-const pages = [...readFileSync(`${build}website/sitemap.xml`, 'utf8').matchAll(/<loc>(.*?)<\/loc>/g)].map(([, url]) => new URL(url).pathname).sort((a, b) => a.length - b.length)
+const pages = [...readFileSync(`${build}website/sitemap.xml`, 'utf8').matchAll(/<loc>(.*?)<\/loc>/g)]
+  .map(([, url]) => new URL(url).pathname)
+  .sort((a, b) => a.length - b.length)
 const home = pages[0]
 
 const typical = ['', 'docs/start/', 'docs/troubleshooting/']
