@@ -123,14 +123,14 @@ func TestChildProcessIsRestarted(t *testing.T) {
 	w.in(1, "ip link set l0 up")
 	left.awaitStatus(address(0, 2), lb.BFDUp)
 
-	left.newChanges()
+	left.newDowns()
 	pids := strings.Fields(w.run("ip netns pids " + w.hosts[0]))
 	if len(pids) != 1 {
 		t.Fatalf("processes are %v, want one", pids)
 	}
 	w.run("kill -KILL " + pids[0])
 	got := left.awaitStatus(address(0, 2), lb.BFDDown)
-	if got.Problem == "" || len(left.newChanges()) > 0 {
+	if got.Problem == "" || len(left.newDowns()) > 0 {
 		t.Errorf("after the child process was killed: got %+v", got)
 	}
 	left.awaitStatus(address(0, 2), lb.BFDUp)
@@ -224,10 +224,10 @@ func TestHundredsOfSessions(t *testing.T) {
 	left, right := w.startMany(count, profileOf(300*ms, 10))
 	for _, h := range []*host{left, right} {
 		eventually(t, "all are up", func() bool { return h.up() == count })
-		h.newChanges()
+		h.newDowns()
 	}
 	time.Sleep(5 * time.Second)
-	if l, r := left.newChanges(), right.newChanges(); len(l)+len(r) > 0 {
+	if l, r := left.newDowns(), right.newDowns(); len(l)+len(r) > 0 {
 		t.Errorf("%d and %d changes within five seconds without a fault", len(l), len(r))
 	}
 	w.in(0, "ip link set r0 down")
@@ -273,7 +273,7 @@ func TestInvalidPacketsFromTheNetwork(t *testing.T) {
 	right.Set([]lb.BFDSession{{Peer: address(0, 1), Profile: profileOf(300*ms, 50)}})
 	left.awaitStatus(address(0, 2), lb.BFDUp)
 	w.in(1, "ip address add 10.0.0.66/24 dev l0")
-	left.newChanges()
+	left.newDowns()
 
 	down := packet{state: stateDown, multiplier: 3, myDiscriminator: 66}
 	unknown := down
@@ -295,7 +295,7 @@ func TestInvalidPacketsFromTheNetwork(t *testing.T) {
 		w.sendFrom(1, tt.from, tt.ttl, tt.payload)
 		eventually(t, "the packet is counted as "+tt.reason.String(), func() bool { return left.dropped(tt.reason) == before+1 })
 	}
-	if changes := left.newChanges(); len(changes) > 0 {
+	if changes := left.newDowns(); len(changes) > 0 {
 		t.Errorf("the session went down: %v", changes)
 	}
 }

@@ -13,8 +13,6 @@ import (
 	"syscall"
 	"testing"
 	"time"
-
-	"github.com/herald-lb/herald/internal/lb"
 )
 
 // These benchmarks measure sessions between two hosts. One operation is one second: -benchtime 60x
@@ -83,7 +81,7 @@ func allocate(done <-chan struct{}) {
 func measure(b *testing.B, w *world, hosts ...*host) {
 	b.Helper()
 	for _, h := range hosts {
-		h.newChanges()
+		h.newDowns()
 	}
 	before, _ := w.usage(b)
 	for b.Loop() {
@@ -92,11 +90,9 @@ func measure(b *testing.B, w *world, hosts ...*host) {
 	cpu, memory := w.usage(b)
 	downs := 0
 	for _, h := range hosts {
-		for _, c := range h.newChanges() {
-			if c.state.Status != lb.BFDUp {
-				downs++
-				b.Logf("%s: down %q", c.key.Peer, c.state.Diagnostic)
-			}
+		for _, c := range h.newDowns() {
+			downs++
+			b.Logf("%s: down %q", c.key.Peer, c.state.Diagnostic)
 		}
 	}
 	b.ReportMetric(float64(downs), "downs")

@@ -208,7 +208,7 @@ func TestFRR(t *testing.T) {
 // testChangesWithFRR takes a session down in different ways, and expects it to come up again.
 func testChangesWithFRR(t *testing.T, h *host, r *router, session lb.BFDSession, peer string) {
 	t.Helper()
-	h.newChanges()
+	h.newDowns()
 
 	// A new profile changes only the intervals.
 	session.Profile.ReceiveInterval, session.Profile.TransmitInterval, session.Profile.DetectMultiplier = 300*ms, 300*ms, 3
@@ -217,7 +217,7 @@ func testChangesWithFRR(t *testing.T, h *host, r *router, session lb.BFDSession,
 		return p.Status == "up" && p.RemoteTransmit == 300 && p.RemoteReceive == 300 && p.RemoteMultiplier == 3
 	})
 	h.await(session.Peer, "negotiated", func(s lb.BFDState) bool { return s.TransmitInterval == 300*ms && s.DetectionTime == 5*300*ms })
-	if changes := h.newChanges(); len(changes) > 0 {
+	if changes := h.newDowns(); len(changes) > 0 {
 		t.Errorf("the session went down with the new profile: %v", changes)
 	}
 
@@ -254,14 +254,14 @@ func testChangesWithFRR(t *testing.T, h *host, r *router, session lb.BFDSession,
 	// The router's daemon is killed.
 	const detection = 5 * 300 * ms
 	h.await(session.Peer, "up with the new Detection Time", func(s lb.BFDState) bool { return s.DetectionTime == detection })
-	h.newChanges()
+	h.newDowns()
 	r.kill()
 	killed := time.Now()
 	got = h.awaitStatus(session.Peer, lb.BFDDown)
 	if got.Diagnostic != "Control Detection Time Expired" {
 		t.Errorf("after the router was killed, got %+v", got)
 	}
-	t.Logf("detected after %s, with a Detection Time of %s", h.newChanges()[0].at.Sub(killed), detection)
+	t.Logf("detected after %s, with a Detection Time of %s", h.newDowns()[0].at.Sub(killed), detection)
 }
 
 // Herald has to return FRR's echo packets, even without echoMode. FRR always needs this over IPv6,
@@ -290,9 +290,9 @@ func TestFRREcho(t *testing.T) {
 			session.Profile.EchoMode = true
 			h.Set([]lb.BFDSession{session})
 			eventually(t, "Herald's echo packets come back", func() bool { return h.Stats().Sessions[session.Key()].EchoPacketsReceived > 10 })
-			h.newChanges()
+			h.newDowns()
 			time.Sleep(3 * time.Second)
-			if changes := h.newChanges(); len(changes) > 0 {
+			if changes := h.newDowns(); len(changes) > 0 {
 				t.Fatalf("the session went down: %v", changes)
 			}
 
@@ -300,7 +300,7 @@ func TestFRREcho(t *testing.T) {
 			w.in(1, "sysctl -qw "+tt.forwarding+"=0")
 			broken := time.Now()
 			eventually(t, "the loss of echo packets is reported", func() bool {
-				for _, c := range h.newChanges() {
+				for _, c := range h.newDowns() {
 					if c.state.Diagnostic == "Echo Function Failed" {
 						t.Logf("detected after %s", c.at.Sub(broken))
 						return true
@@ -378,11 +378,11 @@ func TestBIRD(t *testing.T) {
 // testChangesWithBIRD takes a session down in different ways, and expects it to come up again.
 func testChangesWithBIRD(t *testing.T, h *host, r *router, session lb.BFDSession) {
 	t.Helper()
-	h.newChanges()
+	h.newDowns()
 	session.Profile.ReceiveInterval, session.Profile.TransmitInterval = 300*ms, 300*ms
 	h.Set([]lb.BFDSession{session})
 	h.await(session.Peer, "negotiated", func(s lb.BFDState) bool { return s.TransmitInterval == 300*ms && s.DetectionTime == 5*300*ms })
-	if changes := h.newChanges(); len(changes) > 0 {
+	if changes := h.newDowns(); len(changes) > 0 {
 		t.Errorf("the session went down with the new profile: %v", changes)
 	}
 
@@ -393,11 +393,11 @@ func testChangesWithBIRD(t *testing.T, h *host, r *router, session lb.BFDSession
 
 	const detection = 5 * 300 * ms
 	h.await(session.Peer, "up with the new Detection Time", func(s lb.BFDState) bool { return s.DetectionTime == detection })
-	h.newChanges()
+	h.newDowns()
 	r.kill()
 	killed := time.Now()
 	if got := h.awaitStatus(session.Peer, lb.BFDDown); got.Diagnostic != "Control Detection Time Expired" {
 		t.Errorf("after the router was killed, got %+v", got)
 	}
-	t.Logf("detected after %s, with a Detection Time of %s", h.newChanges()[0].at.Sub(killed), detection)
+	t.Logf("detected after %s, with a Detection Time of %s", h.newDowns()[0].at.Sub(killed), detection)
 }

@@ -185,7 +185,11 @@ func TestMain(m *testing.M) {
 	}
 }
 
+// recordChange ignores a session that comes up: States shows that earlier, so the test has gone on.
 func (h *host) recordChange(key lb.BFDKey, state lb.BFDState) {
+	if state.Status == lb.BFDUp {
+		return
+	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.changes = append(h.changes, change{key, state, time.Now()})
@@ -234,8 +238,8 @@ func (h *host) awaitStatus(peer netip.Addr, status lb.BFDStatus) lb.BFDState {
 	return h.await(peer, string(status), func(s lb.BFDState) bool { return s.Status == status })
 }
 
-// newChanges returns the changes since the last call.
-func (h *host) newChanges() []change {
+// newDowns returns the sessions that went down since the last call.
+func (h *host) newDowns() []change {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	out := h.changes
