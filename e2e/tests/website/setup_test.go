@@ -78,13 +78,18 @@ spec:
         ports: [{name: http, containerPort: %[2]d}]
 `
 
-// apiServer stands in for the static pods of kubeadm. The suite "kubeadm" has the real ones.
+// apiServer stands in for the static pods of kubeadm, which a drain skips, too. The suite "kubeadm"
+// has the real ones.
 const apiServer = `
-apiVersion: v1
-kind: Pod
-metadata: {name: kube-apiserver, namespace: kube-system, labels: {component: kube-apiserver}}
+apiVersion: apps/v1
+kind: DaemonSet
+metadata: {name: kube-apiserver, namespace: kube-system}
 spec:
-  containers: [{name: server, image: nginx, env: [{name: PORT, value: "6443"}]}]
+  selector: {matchLabels: {component: kube-apiserver}}
+  template:
+    metadata: {labels: {component: kube-apiserver}}
+    spec:
+      containers: [{name: server, image: nginx, env: [{name: PORT, value: "6443"}]}]
 `
 
 // addNetworks gives the LAN the public prefix of the page IPv6, and the DMZ of Several networks.
