@@ -16,6 +16,8 @@ import (
 const (
 	routerASN = 64513
 	nodesASN  = 64512
+	// bfdMultiplier is that of the manual's BFD profile.
+	bfdMultiplier = 5
 	// changedNode is the node that fails or is drained. It has no web pod, so only the routes
 	// through it matter.
 	changedNode lab.Host = "node1"
@@ -35,7 +37,7 @@ spec: {addresses: [10.200.0.0/16, "2001:db8:51::/112"]}
 apiVersion: metallb.io/v1beta1
 kind: BFDProfile
 metadata: {name: bench, namespace: metallb-system}
-spec: {transmitInterval: %[1]d, receiveInterval: %[1]d, detectMultiplier: 3}
+spec: {transmitInterval: %[1]d, receiveInterval: %[1]d, detectMultiplier: %[2]d}
 `
 )
 
@@ -61,7 +63,8 @@ type routed struct {
 func (t *trial) newRouted(ctx context.Context, bfd time.Duration, settings string) (*routed, error) {
 	neighbour, objects := router.Neighbour{ASN: nodesASN, DualStack: true}, manifests.Service+routedPool+bgpAdvertisement
 	if bfd > 0 {
-		neighbour.BFD, objects = &router.BFD{Interval: bfd}, objects+fmt.Sprintf(bfdProfile, bfd.Milliseconds())
+		neighbour.BFD = &router.BFD{Interval: bfd, Multiplier: bfdMultiplier}
+		objects += fmt.Sprintf(bfdProfile, bfd.Milliseconds(), bfdMultiplier)
 	}
 	if err := t.install(ctx, lab.Options{Light: true}, objects+bgpPeer(lab.Router, "dualStackAddressFamily: true, "+settings)); err != nil {
 		return nil, err
@@ -122,7 +125,6 @@ func bgpCable(ctx context.Context, t *trial) error {
 		name, settings string
 		bfd            time.Duration
 	}{
-		{"BFD 50 ms", "bfdProfile: bench", 50 * time.Millisecond},
 		{"BFD 100 ms", "bfdProfile: bench", 100 * time.Millisecond},
 		{"hold time 3 s", "holdTime: 3s", 0},
 	} {

@@ -103,7 +103,7 @@ func (c *busyCluster) awaitServed(ctx context.Context, owner lab.Host, addresses
 // addBGP advertises a Service to FRR, with the BFD profile of the manual.
 func (c *busyCluster) addBGP(ctx context.Context) (*routed, error) {
 	r := &routed{trial: c.trial, frr: router.NewFRR(c.cluster, lab.Router)}
-	bfd := &router.BFD{Interval: 100 * time.Millisecond, Multiplier: 5}
+	bfd := &router.BFD{Interval: 100 * time.Millisecond, Multiplier: bfdMultiplier}
 	nodes := router.NodeNeighbours(c.cluster, router.Neighbour{ASN: nodesASN, DualStack: true, BFD: bfd})
 	return r, steps(
 		func() error { return r.frr.Start(ctx, router.Config{ASN: routerASN, Neighbours: nodes}) },
