@@ -249,6 +249,7 @@ func TestTheConversionOfAnotherServiceIsLeftAlone(t *testing.T) {
 }
 
 func TestADeletedSecretIsReplaced(t *testing.T) {
+	skipIfShort(t)
 	a := newAPIServer(t)
 	first, second := a.replica(), a.replica()
 	before := a.secret()
@@ -286,6 +287,7 @@ func TestADeletedCABundleIsRestored(t *testing.T) {
 }
 
 func TestAContestedObjectIsNotRestoredImmediately(t *testing.T) {
+	skipIfShort(t)
 	a := newAPIServer(t)
 	c := a.replica()
 	a.contested, a.writes = []string{secretName.Name, configurationName, ConvertedCRD}, 0
@@ -321,6 +323,7 @@ func TestAContestedObjectIsNotRestoredImmediately(t *testing.T) {
 // Unlike Herald, MetalLB stores the private key of its CA in the Secret. The renewal must remove
 // that key.
 func TestTheCertificateOfMetalLBIsUsedUntilItsRenewal(t *testing.T) {
+	skipIfShort(t)
 	synctest.Test(t, func(t *testing.T) {
 		a := newAPIServer(t)
 		existing := renew(t, credentials{})
@@ -370,6 +373,7 @@ func TestARenewedCertificateIsServedWhenTheAPIServerTrustsIt(t *testing.T) {
 }
 
 func TestARenewedCertificateWaitsForAContestedCABundle(t *testing.T) {
+	skipIfShort(t)
 	for _, name := range []string{configurationName, ConvertedCRD} {
 		synctest.Test(t, func(t *testing.T) {
 			a := newAPIServer(t)
@@ -388,6 +392,7 @@ func TestARenewedCertificateWaitsForAContestedCABundle(t *testing.T) {
 // If Herald may not write the caBundle, the user has to copy the CA there from the Secret. Herald
 // does not wait for the user.
 func TestARenewedCertificateIsServedWithoutPermissionToWriteTheCABundle(t *testing.T) {
+	skipIfShort(t)
 	synctest.Test(t, func(t *testing.T) {
 		a := newAPIServer(t)
 		c := a.replica()

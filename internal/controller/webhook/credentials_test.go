@@ -27,6 +27,7 @@ func renew(t *testing.T, c credentials) credentials {
 }
 
 func TestUnusableCredentialsAreReplaced(t *testing.T) {
+	skipIfShort(t)
 	first, other := renew(t, credentials{}), renew(t, credentials{})
 	for name, stored := range map[string]credentials{
 		"signed by another CA":     {first.ca, other.certificate, other.key},
@@ -68,6 +69,7 @@ func TestCredentialsAreRenewedFourMonthsBeforeTheirEnd(t *testing.T) {
 
 // A machine can start with a wrong clock, which is corrected later.
 func TestACertificateFromTheFutureIsReplaced(t *testing.T) {
+	skipIfShort(t)
 	var fromTheFuture credentials
 	synctest.Test(t, func(t *testing.T) { // synctest's clock starts in the year 2000
 		time.Sleep(30 * day)
@@ -94,6 +96,7 @@ func TestACertificateIsValidForOneName(t *testing.T) {
 
 // After a renewal, another replica may serve the previous certificate for a moment.
 func TestThePreviousCAIsTrustedUntilItExpires(t *testing.T) {
+	skipIfShort(t)
 	synctest.Test(t, func(t *testing.T) {
 		first := renew(t, credentials{})
 		time.Sleep(validity - renewal + time.Hour)
@@ -112,4 +115,11 @@ func TestThePreviousCAIsTrustedUntilItExpires(t *testing.T) {
 			t.Errorf("%d CAs after the previous CA has expired (%v), want 1", len(cas), err)
 		}
 	})
+}
+
+func skipIfShort(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("generates many RSA keys")
+	}
 }
