@@ -116,6 +116,9 @@ func install(ctx context.Context, t *testing.T, dir string) {
 
 	// BFD waits for three seconds, because a busy machine can delay the router.
 	overBGP := strings.Replace(manifests.BGP, "detectMultiplier: 5\n", "detectMultiplier: 30\n", 1)
+	if !strings.Contains(manifest, "gracefulRestartTime:") { // format 1 lacks the field
+		overBGP = strings.Replace(overBGP, "  gracefulRestartTime: 30s\n", "", 1)
+	}
 	bfd := &router.BFD{Interval: 100 * time.Millisecond, Multiplier: 30}
 	nodes := router.NodeNeighbours(cluster, router.Neighbour{ASN: 64512, DualStack: true, BFD: bfd})
 	frr := router.NewFRR(cluster, lab.Router)
