@@ -52,7 +52,7 @@ var experiments = []experiment{
 	{
 		name:      "gratuitous",
 		what:      "10,000 Services: a cable is pulled, time to the last gratuitous ARP",
-		simulated: bulkServices, standard: true, compared: true, runs: 1, measure: gratuitous,
+		simulated: bulkServices, standard: true, compared: true, runs: 3, measure: gratuitous,
 	},
 	{name: "memory", what: "10,000 Services and two routers: memory of a speaker", simulated: bulkServices, standard: true, compared: true, measure: memory},
 
