@@ -7,11 +7,14 @@ import (
 	"path/filepath"
 )
 
-// The commits that count as released. Each has its own format of stored objects and of gossip.
+// The commits that count as released. Each has a format of stored objects and of gossip.
 // Comments elsewhere name a release by that number, as in "format 5".
 const (
 	// Released is the latest release. Its speakers must work beside those of the working tree.
-	Released = "2067391e" // format 7
+	Released = "6680f038" // format 7
+	// BeforeDefaultTolerance is the last release that gives physical nodes no pause tolerance by
+	// default, and that installs a disruption budget.
+	BeforeDefaultTolerance = "2067391e" // format 7
 	// BeforeFilter is the last release whose speakers have no filter, and send no reports of
 	// witnesses in gossip.
 	BeforeFilter = "2a627ca1" // format 6

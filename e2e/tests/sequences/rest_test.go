@@ -75,7 +75,7 @@ func TestPingsAtRest(t *testing.T) {
 // loseNode cuts off node2. So the released speaker is once a witness beside a new one, and once the
 // victim. The nodes have two networks, and the check of the pod network adds a ping every 2 s.
 func TestPingsFollowTheNeedBesideAReleasedSpeaker(t *testing.T) {
-	released := must.Get(herald.BuildCommit(t.Context(), root, herald.Released, "binaries"))(t)
+	released := must.Get(herald.BuildCommit(t.Context(), root, herald.BeforeDefaultTolerance, "binaries"))(t)
 	must.Succeed(t, restartSpeakerFrom(t.Context(), root, observed)) // after an earlier test, it may distrust its pings to node2
 	for _, old := range []lab.Host{"node1", "node2"} {
 		t.Run(string(old), func(t *testing.T) {

@@ -68,6 +68,7 @@ func TestADirectUpgradeKeepsObjectsAndAddresses(t *testing.T) {
 		{commit: herald.BeforeSignsByFamily},
 		{commit: herald.BeforeSignOfRoutes},
 		{commit: herald.BeforeFilter},
+		{commit: herald.BeforeDefaultTolerance},
 		{commit: herald.Released},
 	} {
 		t.Run(release.commit, func(t *testing.T) {
