@@ -27,7 +27,7 @@ type ProbeRequest struct {
 //
 // +structType=atomic
 type NodeReport struct {
-	// Version is the version of this format, currently 5. A later version adds fields, and keeps the meaning of the others.
+	// Version is the version of this format, currently 6. A later version adds fields, and keeps the meaning of the others.
 	//
 	// +kubebuilder:validation:Minimum=1
 	Version int32 `json:"version"`
@@ -114,6 +114,12 @@ type NodeReport struct {
 	//
 	// +optional
 	Filter *FilterReport `json:"filter,omitempty"`
+
+	// SecondChance says whether the node passes the TCP segments of unknown connections to other
+	// nodes. It is absent while the speaker starts, and before version 6.
+	//
+	// +optional
+	SecondChance *SecondChanceReport `json:"secondChance,omitempty"`
 
 	// BFDPriorityRefused is true if the kernel has refused real-time priority to the process for BFD.
 	//
@@ -360,6 +366,53 @@ type FilterReport struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=1024
 	Message string `json:"message,omitempty"`
+}
+
+// SecondChanceReport says whether a node helps open TCP connections to survive a move of their
+// address or route.
+type SecondChanceReport struct {
+	// State is working, off (--second-chance=false), noGossip, or one of the other states of the
+	// filter. A later version may add states.
+	//
+	// +kubebuilder:validation:MaxLength=253
+	State string `json:"state"`
+
+	// Message has details, such as the kernel's error or the name of the proxy.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=1024
+	Message string `json:"message,omitempty"`
+
+	// Hops has an entry for each subnet in which the node passes segments.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=128
+	// +listType=atomic
+	Hops []HopsReport `json:"hops,omitempty"`
+
+	// OmittedPools names the pools for which the filter has no room.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=128
+	// +kubebuilder:validation:items:MaxLength=253
+	// +listType=atomic
+	OmittedPools []string `json:"omittedPools,omitempty"`
+}
+
+// HopsReport lists the nodes of one subnet to which a node can pass segments.
+type HopsReport struct {
+	// Subnet is the subnet in CIDR notation.
+	//
+	// +kubebuilder:validation:MaxLength=49
+	Subnet string `json:"subnet"`
+
+	// Nodes names the other nodes that answer the probes of this node.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=32
+	// +kubebuilder:validation:items:MaxLength=253
+	// +listType=atomic
+	Nodes []string `json:"nodes,omitempty"`
 }
 
 // ConflictReport is an address that another machine uses.

@@ -85,6 +85,14 @@ func decodeFields(in *v1beta1.NodeReport) Node {
 	if f := in.Filter; f != nil {
 		n.Filter = &lb.FilterStatus{State: lb.FilterState(f.State), Message: f.Message}
 	}
+	if s := in.SecondChance; s != nil {
+		n.SecondChance = &lb.SecondChance{
+			State:        lb.FilterState(s.State),
+			Message:      s.Message,
+			Hops:         decodeList(d, "secondChance.hops", s.Hops, d.hops),
+			OmittedPools: decodeList(d, "secondChance.omittedPools", s.OmittedPools, decodePoolName),
+		}
+	}
 	if p := in.Probe; p != nil {
 		n.Probe = &lb.ProbeResult{
 			ID:       uint64(p.ID),
@@ -110,6 +118,12 @@ func (d *decoder) routes(field string, in *v1beta1.PodRoutesReport) fitness.Rout
 	}
 	missing := decodeList(d, field+".missing", in.Missing, decodeNodeName)
 	return fitness.Routes{Kind: fitness.RouteKind(in.Kind), Missing: fitness.NodeSetOf(missing...)}
+}
+
+func (d *decoder) hops(in v1beta1.HopsReport) (lb.ProvenHops, bool) {
+	subnet, err := netip.ParsePrefix(in.Subnet)
+	nodes := decodeList(d, "secondChance.hops.nodes", in.Nodes, decodeNodeName)
+	return lb.ProvenHops{Subnet: subnet.Masked(), Nodes: nodes}, err == nil
 }
 
 // decodeList converts the valid entries of a list.
@@ -158,6 +172,8 @@ func decodeConflict(c v1beta1.ConflictReport) (lb.Conflict, bool) {
 }
 
 func decodeNodeName(name string) (lb.NodeName, bool) { return lb.NodeName(name), name != "" }
+
+func decodePoolName(name string) (lb.PoolName, bool) { return lb.PoolName(name), name != "" }
 
 func decodeMAC(text string) (string, bool) { return text, isMAC(text) }
 

@@ -16,6 +16,7 @@ import (
 const (
 	maxNetworks = 512
 	maxSilences = 64
+	maxHops     = 32
 	// maxItems limits all other lists.
 	maxItems = 128
 	// maxName and maxText limit the characters of names and of texts for people.
@@ -73,6 +74,14 @@ func Encode(n Node, pod string) *v1beta1.NodeReport {
 	if f := n.Filter; f != nil {
 		out.Filter = &v1beta1.FilterReport{State: encodeName(f.State), Message: shorten(f.Message, maxText)}
 	}
+	if s := n.SecondChance; s != nil {
+		out.SecondChance = &v1beta1.SecondChanceReport{
+			State:        encodeName(s.State),
+			Message:      shorten(s.Message, maxText),
+			Hops:         encodeList(s.Hops, maxItems, encodeHops),
+			OmittedPools: encodeList(s.OmittedPools, maxItems, encodeName),
+		}
+	}
 	if p := n.Probe; p != nil {
 		out.Probe = &v1beta1.ProbeReport{
 			ID:        int64(p.ID),
@@ -114,6 +123,11 @@ func encodeRoutes(r fitness.Routes) *v1beta1.PodRoutesReport {
 	}
 	missing := encodeList(r.Missing.Names(), maxItems, encodeName)
 	return &v1beta1.PodRoutesReport{Kind: encodeName(r.Kind), Missing: missing}
+}
+
+func encodeHops(h lb.ProvenHops) v1beta1.HopsReport {
+	nodes := encodeList(h.Nodes, maxHops, encodeName)
+	return v1beta1.HopsReport{Subnet: h.Subnet.String(), Nodes: nodes}
 }
 
 func encodePort(p lb.Port) v1beta1.PortReport {

@@ -9,7 +9,7 @@ import (
 )
 
 // Version is the version of status.node that this package writes.
-const Version = 5
+const Version = 6
 
 // Node is what a speaker reports about its node. It is the zero value for a speaker of MetalLB.
 type Node struct {
@@ -38,6 +38,8 @@ type Node struct {
 	Silences       []lb.Silence
 	// Filter is nil for an older speaker, and while the speaker starts.
 	Filter *lb.FilterStatus
+	// SecondChance is nil for an older speaker, and while the speaker starts.
+	SecondChance *lb.SecondChance
 	// BFDPriorityRefused means that BFD runs without real-time priority.
 	BFDPriorityRefused bool
 	// Conflicts are the addresses of Services that other machines use.

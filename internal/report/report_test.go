@@ -56,6 +56,13 @@ func everything() report.Node {
 		Filter:             &lb.FilterStatus{State: lb.FilterRefused, Message: "operation not supported"},
 		Conflicts:          []lb.Conflict{{Address: v4, MAC: mac}, {Address: v6, MAC: mac, Node: "d"}},
 		Probe:              &lb.ProbeResult{ID: 7, Used: []lb.Conflict{{Address: v4, MAC: mac}}, Proxies: []string{mac}, Progress: lb.ProbeProgress{ID: 8, Count: 2}},
+		SecondChance: &lb.SecondChance{
+			State: lb.FilterWorking, Message: "details", OmittedPools: []lb.PoolName{"large"},
+			Hops: []lb.ProvenHops{
+				{Subnet: netip.MustParsePrefix("192.0.2.0/24"), Nodes: []lb.NodeName{"b", "c"}},
+				{Subnet: netip.MustParsePrefix("2001:db8::/64")},
+			},
+		},
 		Problems: map[lb.Reason][]string{
 			lb.NodeMisconfigured: {"another problem", notForwarded},
 			lb.ProxyFailed:       {"the health check of kube-proxy fails: port 10256 on the loopback address"},
@@ -105,6 +112,7 @@ func TestReportsSurvive(t *testing.T) {
 		{NonStrictARP: true},
 		{GossipAddressLost: true},
 		{Filter: &lb.FilterStatus{State: lb.FilterWorking}},
+		{SecondChance: &lb.SecondChance{State: lb.SecondChanceOff}},
 		{Filter: &lb.FilterStatus{State: "aStateOfALaterVersion"}},
 		{Signs: fitness.Signs{ProxyStalled: fitness.ByFamily[bool]{IPv6: true}, PodNetwork: fitness.ByFamily[fitness.Evidence]{IPv4: fitness.Works, IPv6: fitness.Failed}}},
 		{Signs: fitness.Signs{Routes: fitness.ByFamily[fitness.Routes]{
@@ -134,7 +142,7 @@ func TestANewerReportIsUsedAndNamed(t *testing.T) {
 	want := everything()
 	state := stored(t, want)
 	state.Status.Node.Version++
-	want.Unread = "status.node.version: 6 is newer than 5, so only the fields of version 5 are used"
+	want.Unread = "status.node.version: 7 is newer than 6, so only the fields of version 6 are used"
 	wantReport(t, report.Decode(state), want)
 }
 
@@ -144,8 +152,10 @@ func TestInvalidEntriesAreSkippedAndNamed(t *testing.T) {
 	fields := state.Status.Node
 	fields.Gateways = append(fields.Gateways, "nonsense")
 	fields.Silences = append(fields.Silences, v1beta1.SilenceReport{Node: "e", Milliseconds: math.MaxInt64})
+	fields.SecondChance.Hops = append(fields.SecondChance.Hops, v1beta1.HopsReport{Subnet: "192.0.2.0"})
 	fields.Probe.Used = append(fields.Probe.Used, v1beta1.ConflictReport{Address: "192.0.2.2", MAC: "none"})
 	want.Unread = "status.node.gateways: 1 of 3 entries are invalid; status.node.silences: 1 of 3 entries are invalid; " +
+		"status.node.secondChance.hops: 1 of 3 entries are invalid; " +
 		"status.node.probe.used: 1 of 2 entries are invalid"
 	wantReport(t, report.Decode(state), want)
 }
@@ -172,7 +182,14 @@ func TestAHugeReportFitsTheCRD(t *testing.T) {
 		distinct = append(distinct, lb.Network{Link: long, Addr: netip.PrefixFrom(a, 128)})
 		unforwarded = append(unforwarded, report.Unforwarded{Address: a, Message: long})
 	}
+	hops := lb.ProvenHops{Subnet: networks[0].Addr, Nodes: slices.Repeat([]lb.NodeName{lb.NodeName(long)}, 130)}
+	secondChance := &lb.SecondChance{
+		State: lb.FilterState(long), Message: long,
+		Hops:         slices.Repeat([]lb.ProvenHops{hops}, 130),
+		OmittedPools: slices.Repeat([]lb.PoolName{lb.PoolName(long)}, 600),
+	}
 	state := stored(t, report.Node{
+		SecondChance:   secondChance,
 		Signs:          fitness.Signs{Proxy: fitness.Evidence(long)},
 		WithoutAPI:     slices.Repeat([]lb.NodeName{lb.NodeName(long)}, 600),
 		Links:          &report.Links{Networks: distinct, Lost: networks, NotForwarding: slices.Repeat([]string{long}, 600)},

@@ -2393,6 +2393,60 @@ spec:
                     description: ProxyDown is true while the health check of kube-proxy
                       fails.
                     type: boolean
+                  secondChance:
+                    description: |-
+                      SecondChance says whether the node passes the TCP segments of unknown connections to other
+                      nodes. It is absent while the speaker starts, and before version 6.
+                    properties:
+                      hops:
+                        description: Hops has an entry for each subnet in which the
+                          node passes segments.
+                        items:
+                          description: HopsReport lists the nodes of one subnet to
+                            which a node can pass segments.
+                          properties:
+                            nodes:
+                              description: Nodes names the other nodes that answer
+                                the probes of this node.
+                              items:
+                                maxLength: 253
+                                type: string
+                              maxItems: 32
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            subnet:
+                              description: Subnet is the subnet in CIDR notation.
+                              maxLength: 49
+                              type: string
+                          required:
+                          - subnet
+                          type: object
+                        maxItems: 128
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      message:
+                        description: Message has details, such as the kernel's error
+                          or the name of the proxy.
+                        maxLength: 1024
+                        type: string
+                      omittedPools:
+                        description: OmittedPools names the pools for which the filter
+                          has no room.
+                        items:
+                          maxLength: 253
+                          type: string
+                        maxItems: 128
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      state:
+                        description: |-
+                          State is working, off (--second-chance=false), noGossip, or one of the other states of the
+                          filter. A later version may add states.
+                        maxLength: 253
+                        type: string
+                    required:
+                    - state
+                    type: object
                   signs:
                     description: Signs are the results of the speaker's checks of
                       its node.
@@ -2525,7 +2579,7 @@ spec:
                     x-kubernetes-list-type: atomic
                   version:
                     description: Version is the version of this format, currently
-                      5. A later version adds fields, and keeps the meaning of the
+                      6. A later version adds fields, and keeps the meaning of the
                       others.
                     format: int32
                     minimum: 1
