@@ -1,42 +1,27 @@
 package filter
 
 import (
+	"bufio"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"net/netip"
-	"os"
 	"slices"
 	"time"
 
 	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 
+	"github.com/herald-lb/herald/internal/filter/wire"
 	"github.com/herald-lb/herald/internal/net/nft"
 )
 
 // Serve answers one speaker at a time, until ctx ends. What the kernel refuses does not end it,
 // because the speaker's pod would not be ready then.
 func Serve(ctx context.Context, l log.Logger, socket string) error {
-	_ = os.Remove(socket) // an earlier process may have left it
-	listener, err := new(net.ListenConfig).Listen(ctx, "unix", socket)
-	if err != nil {
-		return err
-	}
-	defer context.AfterFunc(ctx, func() { _ = listener.Close() })()
 	s := server{logger: l, ipv4: family{Family: nft.IPv4}, ipv6: family{Family: nft.IPv6}}
-	for {
-		conn, err := listener.Accept()
-		if ctx.Err() != nil {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		s.serve(ctx, conn)
-	}
+	return wire.Serve(ctx, socket, s.serve)
 }
 
 type server struct {
@@ -48,11 +33,9 @@ type server struct {
 	lastError string
 }
 
-func (s *server) serve(ctx context.Context, conn net.Conn) {
-	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	defer func() { _ = conn.Close() }()
-	for lines := linesOf(conn); lines.Scan(); {
-		state, err := parseState(lines.Bytes()) // an invalid request turns the filter off
+func (s *server) serve(requests *bufio.Scanner, answers *json.Encoder) {
+	for requests.Scan() {
+		state, err := parseState(requests.Bytes()) // an invalid request turns the filter off
 		if err == nil && state.isLate() {
 			break
 		}
@@ -64,7 +47,7 @@ func (s *server) serve(ctx context.Context, conn net.Conn) {
 			level.Error(s.logger).Log("msg", "cannot filter", "error", result.Error)
 		}
 		s.lastError = result.Error
-		_ = json.NewEncoder(conn).Encode(result) // the next read fails, too
+		_ = answers.Encode(result) // the next read fails, too
 	}
 	_ = s.apply(State{}, &Counts{}) // a table that stays stops applying by itself
 }
@@ -85,7 +68,7 @@ func (s *server) apply(state State, counts *Counts) error {
 	// Reading the flows can take seconds, and a nudge is useless without the rules. So both tables
 	// come first, and apply for as long as the speaker waits for the answer.
 	keepRules := func() {
-		if now := time.Now(); now.Sub(began) < answerTime {
+		if now := time.Now(); now.Sub(began) < wire.AnswerTime {
 			s.ipv4.extendRules(now)
 			s.ipv6.extendRules(now)
 		}

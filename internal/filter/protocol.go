@@ -3,6 +3,8 @@
 // sends it the whole desired [State] over a Unix socket. The filter has no timer. It acts only on
 // requests, and its rules stop applying [nft.Lifetime] after its last answer.
 //
+// Package passing is the filter's other job.
+//
 //	protocol.go   What do speaker and filter send each other, and what are the limits?
 //	filter.go     What does a request cause?
 //	table.go      What are the rules?
@@ -10,27 +12,21 @@
 package filter
 
 import (
-	"bufio"
-	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"net"
 	"net/netip"
-	"os"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/herald-lb/herald/internal/filter/wire"
 )
 
 // DefaultSocket is in the volume that both containers mount.
 const DefaultSocket = "/run/herald/filter.sock"
 
-// The limits of a message, which is one line of JSON.
-const (
-	MaxEndpoints = 4096
-	maxLine      = 128 * MaxEndpoints
-)
+// MaxEndpoints limits the endpoints in a State.
+const MaxEndpoints = 4096
 
 // State is a request. The filter ignores unknown fields, so the two images may differ.
 type State struct {
@@ -106,66 +102,5 @@ type Counts struct {
 	Deleted uint64 `json:"deleted,omitempty"`
 }
 
-func linesOf(conn net.Conn) *bufio.Scanner {
-	lines := bufio.NewScanner(conn)
-	lines.Buffer(nil, maxLine)
-	return lines
-}
-
-// Client is the speaker's end of the socket. It is not safe for concurrent use.
-type Client struct {
-	// Socket is the path of the filter's socket.
-	Socket string
-
-	conn  net.Conn
-	lines *bufio.Scanner
-}
-
-// answerTime lets the filter read a connection tracking table with millions of entries.
-const answerTime = 10 * time.Second
-
-// Apply sends a State. An error means that the filter does not answer.
-func (c *Client) Apply(ctx context.Context, s State) (Result, error) {
-	if c.conn != nil {
-		result, err := c.exchange(ctx, s)
-		if err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
-			return result, err
-		}
-		// The filter may have restarted since the last request.
-	}
-	conn, err := new(net.Dialer).DialContext(ctx, "unix", c.Socket)
-	if err != nil {
-		return Result{}, err
-	}
-	c.conn = conn
-	c.lines = linesOf(conn)
-	return c.exchange(ctx, s)
-}
-
-func (c *Client) exchange(ctx context.Context, s State) (result Result, err error) {
-	conn := c.conn
-	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	_ = conn.SetDeadline(time.Now().Add(answerTime))
-	err = json.NewEncoder(conn).Encode(s)
-	switch {
-	case err != nil:
-	case c.lines.Scan():
-		err = json.Unmarshal(c.lines.Bytes(), &result)
-	case c.lines.Err() != nil:
-		err = c.lines.Err()
-	default:
-		err = errors.New("the filter has closed the connection")
-	}
-	if err != nil {
-		c.Close()
-	}
-	return result, err
-}
-
-// Close closes the connection. The filter then removes its rules.
-func (c *Client) Close() {
-	if c.conn != nil {
-		_ = c.conn.Close()
-		c.conn = nil
-	}
-}
+// Client is the speaker's end of the socket. When it closes, the filter removes its rules.
+type Client = wire.Client[State, Result]

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/herald-lb/herald/internal/filter/wire"
 )
 
 func TestAnInvalidRequestNamesTheField(t *testing.T) {
@@ -30,7 +32,7 @@ func TestAnInvalidRequestNamesTheField(t *testing.T) {
 func TestTheLargestStateFitsIntoALine(t *testing.T) {
 	longest := netip.MustParseAddrPort("[2001:2222:3333:4444:5555:6666:7777:8888]:65535")
 	line, err := json.Marshal(State{Now(), slices.Repeat([]Endpoint{{longest, "SCTP", true}}, MaxEndpoints)})
-	if err != nil || len(line) >= maxLine {
+	if err != nil || len(line) >= wire.MaxLine {
 		t.Errorf("%d bytes, error %v", len(line), err)
 	}
 }

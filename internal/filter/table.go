@@ -8,6 +8,7 @@ import (
 	"github.com/google/nftables/expr"
 	"golang.org/x/sys/unix"
 
+	"github.com/herald-lb/herald/internal/filter/wire"
 	"github.com/herald-lb/herald/internal/net/nft"
 )
 
@@ -82,7 +83,7 @@ func (t *table) addRules(b *nft.Builder, endpoints []Endpoint) {
 func rememberConnections(b *nft.Builder) (add, isAdded nft.Rule) {
 	const connectionID = 23 // NFT_CT_ID. It is a hash of 32 bits, so the key also has the port.
 	const first = unix.NFT_REG32_00
-	const untilNextNudge = answerTime + nft.Lifetime // a whole sweep lies between two nudges
+	const untilNextNudge = wire.AnswerTime + nft.Lifetime // a whole sweep lies between two nudges
 	key := nft.Rule{
 		&expr.Ct{Register: first, Key: connectionID},
 		&expr.Payload{DestRegister: first + 1, Base: expr.PayloadBaseTransportHeader, Offset: 0, Len: 2},
@@ -122,13 +123,6 @@ func (t *table) lookUp(b *nft.Builder, name string, elements []nftables.SetEleme
 
 // count adds what the rules have done since the last call.
 func (t *table) count(counts *Counts) {
-	counts.Resets += t.increase(resets, &t.counted.Resets)
-	counts.Dropped += t.increase(drops, &t.counted.Dropped)
-}
-
-// increase is 0 if another program has deleted the table, or has reset the counter.
-func (t *table) increase(counter string, counted *uint64) uint64 {
-	before := *counted
-	*counted, _ = t.Packets(counter)
-	return max(*counted, before) - before
+	counts.Resets += t.Increase(resets, &t.counted.Resets)
+	counts.Dropped += t.Increase(drops, &t.counted.Dropped)
 }

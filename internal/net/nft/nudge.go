@@ -14,6 +14,7 @@ import (
 
 // The flags of TCP, and their offset in its header.
 const (
+	FIN = 0x01
 	SYN = 0x02
 	RST = 0x04
 	ACK = 0x10
@@ -44,11 +45,25 @@ func openRaw(f Family) (int, error) {
 //
 // The addresses must be those of the replies in connection tracking. Otherwise, a table has to
 // exempt the nudge from tracking with [Rule.Own], or it would get another port.
-//
-// Nudge does not block. Each nudge has its own socket, because a packet that waits for ARP counts
-// against its socket's buffer. Clients that have left the network would fill a shared one.
 func Nudge(client, server netip.AddrPort, flags byte) error {
-	socket, err := openRaw(FamilyOf(client.Addr()))
+	s := Segment{From: server, To: client, Seq: rand.Uint32(), Ack: rand.Uint32(), Flags: flags, TTL: 64}
+	return s.Send(client.Addr(), 0)
+}
+
+// Segment is a TCP segment without data.
+type Segment struct {
+	From, To   netip.AddrPort
+	Seq, Ack   uint32
+	Flags, TTL byte
+}
+
+// Send sends a segment as if it were for the address "via", on the link with this index. With 0,
+// the routes choose the link. [Rule.Own] matches the segment.
+//
+// Send does not block. Each segment has its own socket, because a packet that waits for ARP counts
+// against its socket's buffer. Machines that have left the network would fill a shared one.
+func (s Segment) Send(via netip.Addr, link int) error {
+	socket, err := openRaw(FamilyOf(via))
 	if err != nil {
 		return err
 	}
@@ -56,30 +71,36 @@ func Nudge(client, server netip.AddrPort, flags byte) error {
 	if err := unix.SetsockoptInt(socket, unix.SOL_SOCKET, unix.SO_PRIORITY, ownPriority); err != nil {
 		return fmt.Errorf("set the priority of a raw socket: %w", err)
 	}
-	var to unix.Sockaddr = &unix.SockaddrInet6{Addr: client.Addr().As16()}
-	if client.Addr().Is4() {
-		to = &unix.SockaddrInet4{Addr: client.Addr().As4()}
+	if link != 0 {
+		if err := unix.SetsockoptInt(socket, unix.SOL_SOCKET, unix.SO_BINDTOIFINDEX, link); err != nil {
+			return fmt.Errorf("bind a raw socket to link %d: %w", link, err)
+		}
 	}
-	if err := unix.Sendto(socket, nudgePacket(client, server, flags), 0, to); err != nil {
-		return fmt.Errorf("send a nudge to %s: %w", client, err)
+	var to unix.Sockaddr = &unix.SockaddrInet6{Addr: via.As16()}
+	if via.Is4() {
+		to = &unix.SockaddrInet4{Addr: via.As4()}
+	}
+	if err := unix.Sendto(socket, s.packet(), 0, to); err != nil {
+		return fmt.Errorf("send a segment to %s: %w", via, err)
 	}
 	return nil
 }
 
-func nudgePacket(client, server netip.AddrPort, flags byte) []byte {
-	const length, hops = 20, 64
+func (s Segment) packet() []byte {
+	const length = 20
+	from, to := s.From.Addr(), s.To.Addr()
 	segment := make([]byte, length)
-	binary.BigEndian.PutUint16(segment[0:], server.Port())
-	binary.BigEndian.PutUint16(segment[2:], client.Port())
-	binary.BigEndian.PutUint64(segment[4:], rand.Uint64()) // the sequence and acknowledgment numbers
+	binary.BigEndian.PutUint16(segment[0:], s.From.Port())
+	binary.BigEndian.PutUint16(segment[2:], s.To.Port())
+	binary.BigEndian.PutUint32(segment[4:], s.Seq)
+	binary.BigEndian.PutUint32(segment[8:], s.Ack)
 	segment[12] = length / 4 << 4
-	segment[TCPFlags] = flags
-	checksum := rawpacket.TransportChecksum(unix.IPPROTO_TCP, server.Addr(), client.Addr(), segment)
-	binary.BigEndian.PutUint16(segment[16:], checksum)
+	segment[TCPFlags] = s.Flags
+	binary.BigEndian.PutUint16(segment[16:], rawpacket.TransportChecksum(unix.IPPROTO_TCP, from, to, segment))
 
-	header := []byte{0x60, 0, 0, 0, 0, length, unix.IPPROTO_TCP, hops}
-	if server.Addr().Is4() { // the kernel fills in the length and the checksum
-		header = []byte{0x45, 0, 0, 0, 0, 0, 0, 0, hops, unix.IPPROTO_TCP, 0, 0}
+	header := []byte{0x60, 0, 0, 0, 0, length, unix.IPPROTO_TCP, s.TTL}
+	if from.Is4() { // the kernel fills in the length and the checksum
+		header = []byte{0x45, 0, 0, 0, 0, 0, 0, 0, s.TTL, unix.IPPROTO_TCP, 0, 0}
 	}
-	return slices.Concat(header, server.Addr().AsSlice(), client.Addr().AsSlice(), segment)
+	return slices.Concat(header, from.AsSlice(), to.AsSlice(), segment)
 }

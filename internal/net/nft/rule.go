@@ -3,6 +3,7 @@ package nft
 import (
 	"encoding/binary"
 	"net/netip"
+	"time"
 
 	"github.com/google/nftables"
 	"github.com/google/nftables/expr"
@@ -22,6 +23,24 @@ func (r Rule) Then(more ...expr.Any) Rule { return append(r[:len(r):len(r)], mor
 
 // Drop drops the packets.
 func (r Rule) Drop() Rule { return r.Then(&expr.Verdict{Kind: expr.VerdictDrop}) }
+
+// Accept ends the chain and its callers. Other chains still see the packets.
+func (r Rule) Accept() Rule { return r.Then(&expr.Verdict{Kind: expr.VerdictAccept}) }
+
+// Dup sends a copy of each packet to a neighbor on the link with this index. In the hook
+// prerouting, it lowers the TTL of the copy by one.
+func (r Rule) Dup(to netip.Addr, link int) Rule {
+	return r.Then(&expr.Immediate{Register: 1, Data: to.AsSlice()},
+		&expr.Immediate{Register: 2, Data: binary.NativeEndian.AppendUint32(nil, uint32(link))},
+		&expr.Dup{RegAddr: 1, RegDev: 2, IsRegDevSet: true})
+}
+
+// Update adds the value in register 1 to a set for some time.
+func (r Rule) Update(set *nftables.Set, timeout time.Duration) Rule {
+	return r.Then(&expr.Dynset{
+		SrcRegKey: 1, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_UPDATE, Timeout: timeout,
+	})
+}
 
 // Reset answers TCP segments with a reset.
 func (r Rule) Reset() Rule { return r.Then(&expr.Reject{Type: unix.NFT_REJECT_TCP_RST}) }
@@ -51,12 +70,12 @@ func (r Rule) Own() Rule {
 
 // While matches as long as a flag is set.
 func (r Rule) While(set *nftables.Set) Rule {
-	return r.Then(&expr.Meta{Key: expr.MetaKeyNFPROTO, Register: 1}, &expr.Lookup{SourceRegister: 1, SetName: set.Name, SetID: set.ID})
+	return r.Then(loadFlagKey(set), &expr.Lookup{SourceRegister: 1, SetName: set.Name, SetID: set.ID})
 }
 
 // Unless is the opposite of While.
 func (r Rule) Unless(set *nftables.Set) Rule {
-	return r.Then(&expr.Meta{Key: expr.MetaKeyNFPROTO, Register: 1}, &expr.Lookup{SourceRegister: 1, SetName: set.Name, SetID: set.ID, Invert: true})
+	return r.Then(loadFlagKey(set), &expr.Lookup{SourceRegister: 1, SetName: set.Name, SetID: set.ID, Invert: true})
 }
 
 // SentTo matches the packets of the client, in connections that had this destination before NAT.
@@ -81,6 +100,15 @@ func (r Rule) Status(mask, want uint32) Rule {
 	return r.Then(&expr.Ct{Key: expr.CtKeySTATUS, Register: 1},
 		&expr.Bitwise{SourceRegister: 1, DestRegister: 1, Len: 4, Mask: bytesOf(mask), Xor: bytesOf(0)},
 		&expr.Cmp{Register: 1, Data: bytesOf(want)})
+}
+
+// State matches the packets that have one of some states, such as expr.CtStateBitNEW.
+func (r Rule) State(bits uint32) Rule {
+	none := make([]byte, 4)
+	mask := binary.NativeEndian.AppendUint32(nil, bits)
+	return r.Then(&expr.Ct{Key: expr.CtKeySTATE, Register: 1},
+		&expr.Bitwise{SourceRegister: 1, DestRegister: 1, Len: 4, Mask: mask, Xor: none},
+		&expr.Cmp{Op: expr.CmpOpNeq, Register: 1, Data: none})
 }
 
 // Translated matches the packets of connections whose destination NAT has changed.

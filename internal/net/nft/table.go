@@ -23,8 +23,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Lifetime is how long a call of [Table.SetFlags] has an effect.
+// Lifetime is how long a call of [Table.SetFlags] has an effect in a table from [Open].
 const Lifetime = 4 * time.Second
+
+// Flag describes a flag of a table.
+type Flag struct {
+	Name string
+	// Lifetime is how long a call of [Table.SetFlags] has an effect.
+	Lifetime time.Duration
+}
 
 // Family holds what differs between IPv4 and IPv6.
 type Family struct {
@@ -32,16 +39,16 @@ type Family struct {
 	Number byte
 	// ICMP is the protocol number of ICMP, and EchoRequest the type of a ping.
 	ICMP, EchoRequest byte
-	// Source and Destination are the offsets of the addresses in the IP header.
-	Source, Destination uint32
+	// TTL, Source and Destination are offsets in the IP header.
+	TTL, Source, Destination uint32
 
 	loopback netip.Addr
 }
 
 // The IP families.
 var (
-	IPv4 = Family{unix.NFPROTO_IPV4, unix.IPPROTO_ICMP, 8, 12, 16, netip.AddrFrom4([4]byte{127, 0, 0, 1})}
-	IPv6 = Family{unix.NFPROTO_IPV6, unix.IPPROTO_ICMPV6, 128, 8, 24, netip.IPv6Loopback()}
+	IPv4 = Family{unix.NFPROTO_IPV4, unix.IPPROTO_ICMP, 8, 8, 12, 16, netip.AddrFrom4([4]byte{127, 0, 0, 1})}
+	IPv6 = Family{unix.NFPROTO_IPV6, unix.IPPROTO_ICMPV6, 128, 7, 8, 24, netip.IPv6Loopback()}
 )
 
 // FamilyOf returns the family of an address.
@@ -56,22 +63,40 @@ func FamilyOf(a netip.Addr) Family {
 type Table struct {
 	table  *nftables.Table
 	family Family
-	// flags are the names of the flags. A command is one byte, with a bit for each.
-	flags []string
+	// flags are switched by commands. A command is one byte, with a bit for each.
+	flags []Flag
 	// socket sends the commands to itself.
 	socket *net.UDPConn
+	// reader stays open, because a new netlink socket costs more than a read.
+	reader *nftables.Conn
 }
 
-// Open returns a Table with up to eight flags. It installs nothing yet.
-func Open(name string, f Family, flags ...string) (*Table, error) {
+// Open returns a Table of type inet with up to eight flags. It installs nothing yet.
+func Open(name string, f Family, flagNames ...string) (*Table, error) {
+	var flags []Flag
+	for _, name := range flagNames {
+		flags = append(flags, Flag{name, Lifetime})
+	}
+	return open(&nftables.Table{Family: nftables.TableFamilyINet, Name: name}, f, flags)
+}
+
+// OpenIP is like Open, for a table of type ip or ip6. Only these types have [Rule.Dup].
+func OpenIP(name string, f Family, flags ...Flag) (*Table, error) {
+	return open(&nftables.Table{Family: nftables.TableFamily(f.Number), Name: name}, f, flags)
+}
+
+func open(table *nftables.Table, f Family, flags []Flag) (*Table, error) {
 	listener := net.ListenConfig{Control: Privileged}
 	anyPort := netip.AddrPortFrom(f.loopback, 0)
 	socket, err := listener.ListenPacket(context.Background(), "udp", anyPort.String())
 	if err != nil {
 		return nil, fmt.Errorf("open a socket on %s: %w", f.loopback, err)
 	}
-	table := &nftables.Table{Family: nftables.TableFamilyINet, Name: name}
-	return &Table{table, f, flags, socket.(*net.UDPConn)}, nil
+	reader, err := nftables.New(nftables.AsLasting())
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("open a netlink socket: %w", err), socket.Close())
+	}
+	return &Table{table, f, flags, socket.(*net.UDPConn), reader}, nil
 }
 
 // ownPriority tells the packets of this process from others. A priority above 6 needs NET_ADMIN or
@@ -114,14 +139,15 @@ func (t *Table) SetFlags(flags ...bool) error {
 
 func (t *Table) local() netip.AddrPort { return t.socket.LocalAddr().(*net.UDPAddr).AddrPort() }
 
-// Replace replaces the table in one transaction, also that of an earlier process. No flag is set.
-func (t *Table) Replace(fill func(*Builder)) error {
+// Replace replaces the table in one transaction, also that of an earlier process. The flags begin
+// with the given values, and otherwise unset.
+func (t *Table) Replace(fill func(*Builder), flags ...bool) error {
 	c, err := t.beginWithDeletion()
 	if err != nil {
 		return err
 	}
 	b := &Builder{conn: c, table: c.AddTable(t.table)}
-	b.addFlags(t)
+	b.addFlags(t, flags)
 	fill(b)
 	if b.err != nil {
 		return b.err
@@ -129,12 +155,12 @@ func (t *Table) Replace(fill func(*Builder)) error {
 	return c.Flush()
 }
 
-// maxTransaction is the size of the buffer that has to take a whole transaction.
-const maxTransaction = 1 << 20
+// maxTransaction is the size of the buffers that have to take a whole transaction, and its echo.
+const maxTransaction = 4 << 20
 
 // connOption is a variable so that a test can imitate the kernel.
 var connOption = nftables.WithSockOptions(func(c *netlink.Conn) error {
-	return c.SetWriteBuffer(maxTransaction)
+	return errors.Join(c.SetWriteBuffer(maxTransaction), c.SetReadBuffer(maxTransaction))
 })
 
 func (t *Table) beginWithDeletion() (*nftables.Conn, error) {
@@ -151,9 +177,21 @@ func (t *Table) beginWithDeletion() (*nftables.Conn, error) {
 	return c, nil
 }
 
-// Packets returns the value of a counter from [Builder.Count].
-func (t *Table) Packets(counter string) (uint64, error) {
-	rules, err := new(nftables.Conn).GetRules(t.table, &nftables.Chain{Name: counter})
+// Elements returns the elements of a set.
+func (t *Table) Elements(set string) ([]nftables.SetElement, error) {
+	return t.reader.GetSetElements(&nftables.Set{Table: t.table, Name: set})
+}
+
+// Increase returns by how much a counter from [Builder.Count] exceeds *counted, and updates that.
+// It is 0 if another program has deleted the table, or has reset the counter.
+func (t *Table) Increase(counter string, counted *uint64) uint64 {
+	before := *counted
+	*counted, _ = t.packets(counter)
+	return max(*counted, before) - before
+}
+
+func (t *Table) packets(counter string) (uint64, error) {
+	rules, err := t.reader.GetRules(t.table, &nftables.Chain{Name: counter})
 	if err != nil {
 		return 0, err
 	}
@@ -173,7 +211,7 @@ func (t *Table) Close() error {
 	if err == nil {
 		err = c.Flush()
 	}
-	if err := errors.Join(err, t.socket.Close()); err != nil {
+	if err := errors.Join(err, t.socket.Close(), t.reader.CloseLasting()); err != nil {
 		return fmt.Errorf("delete the nftables table %s: %w", t.table.Name, err)
 	}
 	return nil
