@@ -53,7 +53,7 @@ PURE := ./internal/apiaddress ./internal/config ./internal/deadpods ./internal/d
 	./internal/diagnosis/reach ./internal/fitness ./internal/ipam ./internal/lb \
 	./internal/l2/conflict ./internal/l2/grading ./internal/l2/holders ./internal/l2/liveness \
 	./internal/l2/ownership ./internal/l2/simulator ./internal/outlook ./internal/plan \
-	./internal/report ./internal/report/event
+	./internal/report ./internal/report/event ./internal/secondchance
 # The tests of CRDs and manifests run no goroutine of Herald either.
 WITHOUT_RACE := $(PURE) ./api ./config
 # All packages but ./api, whose tests compile large parts of the API server. test-pure runs those.

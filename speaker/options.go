@@ -19,6 +19,7 @@ import (
 	"github.com/herald-lb/herald/internal/net/link"
 	"github.com/herald-lb/herald/internal/plan"
 	"github.com/herald-lb/herald/internal/process"
+	"github.com/herald-lb/herald/internal/secondchance"
 )
 
 // logger is the go-kit logger, which the whole speaker uses.
@@ -62,6 +63,10 @@ type options struct {
 	filterSocket string
 	// resetDelay is how long open connections wait for a dead node. 0 turns the resets off.
 	resetDelay time.Duration
+	// secondChance lets the node pass the segments of unknown connections to other nodes.
+	secondChance bool
+	// secondChanceWait is how long such segments wait for a silent node.
+	secondChanceWait time.Duration
 
 	frr frrOptions
 }
@@ -141,6 +146,12 @@ func parseOptions(args []string) (options, error) {
 	fs.DurationVar(&o.resetDelay, "dead-pod-reset-delay", 10*time.Second,
 		"how long open connections to the pods of a dead node wait for it, after its pause tolerance, "+
 			"before the filter resets them: at most 5m; 0 turns the resets off")
+	fs.BoolVar(&o.secondChance, "second-chance", true,
+		"pass the TCP segments of unknown connections to the other nodes, so that open connections "+
+			"survive a move of their address or route; this needs the container filter")
+	fs.DurationVar(&o.secondChanceWait, "second-chance-wait", secondchance.DefaultWait,
+		"how long the open connections through a silent node wait for it, from the start of its "+
+			"silence, before they get a reset: at most 1m")
 	fs.StringVar(&o.filterSocket, "filter-socket", filter.DefaultSocket,
 		"`path` of the Unix socket of the container filter; without its directory, the filter counts as left out")
 	fs.StringVar(&o.host, "host", os.Getenv("METALLB_HOST"), "IP address of the node; if it is IPv4, it is also the BGP identifier")
@@ -211,6 +222,8 @@ func (o *options) check() error {
 		return fmt.Errorf("--bgp-drain-time: %s is negative", o.drainTime)
 	case o.resetDelay < 0 || o.resetDelay > deadpods.MaxResetDelay:
 		return fmt.Errorf("--dead-pod-reset-delay: %s is not between 0 and %s", o.resetDelay, deadpods.MaxResetDelay)
+	case o.secondChanceWait < 0 || o.secondChanceWait > secondchance.MaxWait:
+		return fmt.Errorf("--second-chance-wait: %s is not between 0 and %s", o.secondChanceWait, secondchance.MaxWait)
 	case o.frr.debounceTimeout <= 0:
 		return fmt.Errorf("--bgp-debounce-timeout: %d is not a positive number of milliseconds", o.frr.debounceTimeout)
 	}

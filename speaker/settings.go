@@ -3,9 +3,11 @@ package main
 import (
 	"net/netip"
 
+	filterpassing "github.com/herald-lb/herald/internal/filter/passing"
 	"github.com/herald-lb/herald/internal/speaker/engines"
 	"github.com/herald-lb/herald/internal/speaker/filtering"
 	"github.com/herald-lb/herald/internal/speaker/nodecheck"
+	"github.com/herald-lb/herald/internal/speaker/passing"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
 	"github.com/herald-lb/herald/internal/speaker/ring"
 	"github.com/herald-lb/herald/internal/speaker/rounds"
@@ -58,6 +60,16 @@ func (o *options) engines() engines.Settings {
 
 func (o *options) filtering() filtering.Settings {
 	return filtering.Settings{Node: o.node, Socket: o.filterSocket, ResetDelay: o.resetDelay}
+}
+
+func (o *options) passing() passing.Settings {
+	return passing.Settings{
+		Node:        o.node,
+		Enabled:     o.secondChance,
+		Socket:      filterpassing.SocketBeside(o.filterSocket),
+		Wait:        o.secondChanceWait,
+		RestartTime: o.restartTime,
+	}
 }
 
 func (o *options) rounds() rounds.Settings {

@@ -10,6 +10,7 @@ import (
 	ctrlmetrics "sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	"github.com/herald-lb/herald/internal/filter"
+	filterpassing "github.com/herald-lb/herald/internal/filter/passing"
 	"github.com/herald-lb/herald/internal/fitness"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/kube/reporting"
@@ -22,6 +23,7 @@ import (
 	"github.com/herald-lb/herald/internal/speaker/engines"
 	"github.com/herald-lb/herald/internal/speaker/filtering"
 	"github.com/herald-lb/herald/internal/speaker/nodecheck"
+	"github.com/herald-lb/herald/internal/speaker/passing"
 	"github.com/herald-lb/herald/internal/speaker/passwords"
 	"github.com/herald-lb/herald/internal/speaker/podnetwork"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
@@ -178,6 +180,22 @@ func (w *wiring) addFiltering() {
 	w.run(loop)
 }
 
+// addPassing adds the loop that gives open connections a second chance.
+func (w *wiring) addPassing() *passing.Loop {
+	settings := w.options.passing()
+	loop := passing.New(w.logger, settings, passing.Dependencies{
+		Liveness:   w.engines.Driver,
+		Filter:     &filterpassing.Client{Socket: settings.Socket},
+		OtherProxy: w.host.OtherProxy,
+		Report: func(s lb.SecondChance) {
+			w.reporter.State().UpdateNode(func(n *report.Node) { n.SecondChance = &s })
+		},
+	})
+	metrics.RegisterSecondChance(ctrlmetrics.Registry, loop.Metrics)
+	w.run(loop)
+	return loop
+}
+
 // addSessions adds the part that keeps the BGP sessions, and reports them.
 func (w *wiring) addSessions() *sessions.Sessions {
 	o, e := w.options, w.engines
@@ -204,6 +222,7 @@ func (w *wiring) addRounds() error {
 		Layer2:    w.engines.Driver,
 		Echo:      w.engines.Echo,
 		Relay:     w.engines.Relay,
+		Passing:   w.addPassing(),
 		Sessions:  w.addSessions(),
 		Reporter:  w.reporter,
 	})

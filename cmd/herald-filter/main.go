@@ -1,6 +1,6 @@
-// The filter keeps the clients of a node away from the pods of dead nodes, as the speaker tells
-// it. It runs beside the speaker, so that the speaker does not need NET_ADMIN. The work is done in
-// internal/filter.
+// The filter changes nftables as the speaker tells it, so that the speaker does not need NET_ADMIN.
+// It keeps clients away from the pods of dead nodes (internal/filter), and passes the segments of
+// unknown connections to other nodes (internal/filter/passing).
 package main
 
 import (
@@ -15,6 +15,7 @@ import (
 	"github.com/go-kit/log/level"
 
 	"github.com/herald-lb/herald/internal/filter"
+	"github.com/herald-lb/herald/internal/filter/passing"
 	"github.com/herald-lb/herald/internal/process/logging"
 	"github.com/herald-lb/herald/internal/process/version"
 )
@@ -44,5 +45,10 @@ func serve(socket string) error {
 		return err
 	}
 	level.Info(logger).Log("msg", "filter starting", "version", version.String())
-	return filter.Serve(ctx, logger, socket)
+	ended := make(chan error)
+	go func() { ended <- filter.Serve(ctx, logger, socket) }()
+	go func() { ended <- passing.Serve(ctx, passing.SocketBeside(socket)) }()
+	first := <-ended
+	stop()
+	return errors.Join(first, <-ended)
 }

@@ -60,6 +60,8 @@ var rules = map[string]rule{
 	"internal/plan":     {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/fitness", "internal/report"}},
 	"internal/report":   {reason: pureDecision, pure: true, mayImport: []string{"api/v1beta1", "internal/lb", "internal/fitness"}},
 
+	"internal/secondchance": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
+
 	"internal/l2/conflict":  {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
 	"internal/l2/liveness":  {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/plan"}},
 	"internal/l2/grading":   {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/fitness", "internal/l2/liveness"}},
@@ -115,8 +117,10 @@ var rules = map[string]rule{
 	"internal/l2/ping":             {reason: ioPackage, mayImport: []string{"internal/net/datagram", "internal/net/rawpacket"}},
 	"internal/apiaddress/redirect": {reason: ioPackage, mayImport: []string{"internal/net/nft"}},
 	"internal/net/nft":             {reason: ioPackage, mayImport: []string{"internal/net/rawpacket"}},
-	"internal/filter":              {reason: privileged, mayImport: []string{"internal/net/nft"}},
-	"cmd/herald-filter":            {reason: privileged, mayImport: []string{"internal/filter", "internal/process/logging"}},
+	"internal/filter":              {reason: privileged, mayImport: []string{"internal/net/nft", "internal/filter/wire"}},
+	"internal/filter/passing":      {reason: privileged, mayImport: []string{"internal/net/nft", "internal/filter/wire"}},
+	"internal/filter/wire":         {reason: privileged},
+	"cmd/herald-filter":            {reason: privileged, mayImport: []string{"internal/filter", "internal/filter/passing", "internal/process/logging"}},
 	"internal/diagnosis/dhcpquery": {reason: ioPackage},
 	"internal/diagnosis/arpquery":  {reason: ioPackage},
 
@@ -133,7 +137,7 @@ var rules = map[string]rule{
 	"controller": {reason: program, parts: "internal/controller/", mayImport: slices.Concat(apis, core, common,
 		[]string{"internal/ipam", "internal/plan", "internal/outlook", "internal/deadpods", "internal/kube/policy", "internal/diagnosis/statuspage"})},
 	"speaker": {reason: program, parts: "internal/speaker/", mayImport: slices.Concat(apis, core, common,
-		[]string{"internal/plan", "internal/l2/responder", "internal/bgp", "internal/bfd", "internal/l2/gossip", "internal/l2/liveness", "internal/l2/grading", "internal/l2/ownership", "internal/l2/driver", "internal/l2/ping", "internal/apiaddress/member", "internal/deadpods", "internal/filter", "internal/net/linkevents", "internal/net/rawpacket"})},
+		[]string{"internal/plan", "internal/l2/responder", "internal/bgp", "internal/bfd", "internal/l2/gossip", "internal/l2/liveness", "internal/l2/grading", "internal/l2/ownership", "internal/l2/driver", "internal/l2/ping", "internal/apiaddress/member", "internal/deadpods", "internal/secondchance", "internal/filter", "internal/filter/passing", "internal/net/linkevents", "internal/net/rawpacket"})},
 	"cmd/kubectl-herald": {reason: plugin, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/plan", "internal/diagnosis", "internal/diagnosis/clusterreader", "internal/diagnosis/statuspage", "internal/kube", "internal/kube/policy", "internal/controller/webhook", "internal/kube/access", "internal/diagnosis/arpquery", "internal/diagnosis/dhcpquery", "internal/diagnosis/adoption", "internal/diagnosis/doctor", "internal/diagnosis/prediction", "internal/diagnosis/proposal", "internal/diagnosis/reach", "internal/diagnosis/connect", "internal/apiaddress"})},
 }
 

@@ -97,6 +97,8 @@ type Driver struct {
 	regraded wake.Signal
 	// failuresChanged signals Actions.UnreachableChanged.
 	failuresChanged wake.Signal
+	// presenceChanged signals Actions.PresenceChanged, and changes of this node's status.
+	presenceChanged wake.Signal
 	// witnesses collects the other speakers' reports about silent nodes. They bypass the Machine.
 	witnesses witnesses
 
@@ -146,6 +148,7 @@ func New(l log.Logger, c Config) *Driver {
 	c.Machine.Incarnation = 1 + rand.Uint32N(1<<31)
 	d := &Driver{Config: c, logger: l, zero: time.Now().Add(-time.Hour), frames: map[ownership.Event]bool{}, regraded: wake.New()}
 	d.failuresChanged = wake.New()
+	d.presenceChanged = wake.New()
 	d.pauses.now = d.Now
 	d.lookout = c.Announcer.NewLookout(d.seen, func(round uint64) { d.Post(ownership.Asked(round)) })
 	d.gossip = gossipHandler{Driver: d, busy: make(chan struct{}, maxBusy), searchEnded: make(chan struct{})}
@@ -244,6 +247,15 @@ func (d *Driver) Grades() (g ownership.Grades) {
 
 // Regraded signals to one receiver that the grades have changed.
 func (d *Driver) Regraded() <-chan struct{} { return d.regraded }
+
+// InspectNodes is like Inspect, for the results of the failure detector.
+func (d *Driver) InspectNodes(read func(*liveness.View)) {
+	d.Inspect(func(m *ownership.Machine) { read(m.Nodes()) })
+}
+
+// PresenceChanged signals to one receiver that a node, a speaker or a link of this node has failed,
+// or is back.
+func (d *Driver) PresenceChanged() <-chan struct{} { return d.presenceChanged }
 
 // Now returns the time of the Machine.
 func (d *Driver) Now() ownership.Time { return time.Since(d.zero) }
@@ -408,6 +420,9 @@ func (d *Driver) carryOut(a *ownership.Actions) {
 	}
 	if a.UnreachableChanged {
 		d.failuresChanged.Notify()
+	}
+	if a.PresenceChanged || a.StatusChanged {
+		d.presenceChanged.Notify()
 	}
 	if a.Nodes != nil {
 		d.table.request(a.Nodes)

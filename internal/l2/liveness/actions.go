@@ -35,6 +35,8 @@ type Actions struct {
 	StatusChanged bool
 	// UnreachableChanged means that Node.Unreachable has changed for some node.
 	UnreachableChanged bool
+	// PresenceChanged means that some other node or speaker has failed, or is back.
+	PresenceChanged bool
 	// Resting means that all is well, and that pings would detect a relevant failure before gossip.
 	Resting bool
 	// Next is the time of the next step, if no event comes earlier.

@@ -23,6 +23,20 @@ type View struct {
 	Isolated bool
 	// Resyncing means that this node waits for the States of the others after a partition or pause.
 	Resyncing bool
+	// Links are the links of this node that are usable, or only lack a carrier.
+	Links []OwnLink
+}
+
+// OwnLink is a link of this node.
+type OwnLink struct {
+	// Index is the kernel's number for the link.
+	Index int
+	// Networks are those of the link as of its last carrier.
+	Networks []lb.Network
+	// Down means that the link has no carrier, is cut off, or has not recovered yet.
+	Down bool
+	// Silent means that nobody replies on the link, although somebody used to.
+	Silent bool
 }
 
 // Node is what is known about a node.
@@ -58,6 +72,10 @@ type Node struct {
 	DownReason lb.Reason
 	// FailedSince estimates when the node or its speaker last stopped replying, or is 0.
 	FailedSince Time
+	// ShutDown means that the last speaker has left in the normal way, and expected no successor.
+	ShutDown bool
+	// Networks are those in which the node last forwarded packets, or nil if they are unknown.
+	Networks []lb.Network
 	// BackAt is the time at which its speaker last came back, while the node went on forwarding.
 	BackAt Time
 	// Signs holds the results of the node's health checks, in the text that its speaker publishes.
@@ -118,6 +136,7 @@ func (t *Tracker) describeOthers() {
 		if unreachable != n.view.Unreachable {
 			t.out.UnreachableChanged = true
 		}
+		before := n.view
 		n.view = Node{
 			Contact:         n.Contact,
 			Health:          n.health,
@@ -132,13 +151,23 @@ func (t *Tracker) describeOthers() {
 			ListsFailedLink: len(n.health.Report.Networks) < len(n.meta.Networks),
 			DownReason:      t.downReason(n),
 			FailedSince:     n.failedSince,
+			ShutDown:        n.wasLeaving && !n.restarts,
+			Networks:        n.networks,
 			BackAt:          n.backAt,
 			Signs:           n.signs,
 			Payload:         n.meta.Payload,
 			FormerSigns:     n.formerSigns,
 		}
+		if !n.view.hasPresenceOf(&before) {
+			t.out.PresenceChanged = true
+		}
 		t.view.Others = append(t.view.Others, &n.view)
 	}
+}
+
+func (n *Node) hasPresenceOf(o *Node) bool {
+	sameFailure := n.FailedSince == o.FailedSince && n.PathFailed == o.PathFailed && n.Unreachable == o.Unreachable
+	return sameFailure && n.SpeakerUp == o.SpeakerUp
 }
 
 func (t *Tracker) describeOwnNode() {
@@ -146,6 +175,11 @@ func (t *Tracker) describeOwnNode() {
 	*t.view.Self = Node{
 		Contact: me.Contact, Health: me.health, Incarnation: me.meta.Incarnation, Alive: true,
 		DownReason: lb.NoUsableLink, BackAt: t.own.resumedAt, Signs: me.meta.Signs, Payload: me.meta.Payload,
+		Networks: me.health.ForwardsIn,
+	}
+	t.view.Links = t.view.Links[:0]
+	for _, l := range t.own.links {
+		t.view.Links = append(t.view.Links, OwnLink{l.Index, l.networks, l.state != up, l.silent()})
 	}
 	t.view.GossipDown = t.gossipDown()
 	t.view.Isolated = t.gossipDown() || t.own.gossip != nil && t.own.gossip.silent()

@@ -50,12 +50,10 @@ func (r *reporter) hasReported() bool { return r.status.State != "" }
 func (r *reporter) applied(state filter.State, result filter.Result, err error, otherProxy string) {
 	status := lb.FilterStatus{State: lb.FilterWorking}
 	switch {
-	case err != nil && lacksVolume(r.settings.Socket):
-		status = lb.FilterStatus{State: lb.FilterLeftOut}
-	case err != nil && !r.hasReported() && time.Since(r.started) < startTime:
+	case err != nil && !r.hasReported() && MayStart(r.settings.Socket, r.started):
 		return
 	case err != nil:
-		status = lb.FilterStatus{State: lb.FilterNotRunning, Message: err.Error()}
+		status = StatusWithoutAnswer(r.settings.Socket, err)
 	case otherProxy != "":
 		status = lb.FilterStatus{State: lb.FilterNoEffect, Message: otherProxy}
 	case result.Error != "":
@@ -88,6 +86,19 @@ func (r *reporter) logStatus() {
 		level.Error(r.logger).Log("msg", "the filter for dead pods does not work; run kubectl herald doctor",
 			"state", s.State, "detail", s.Message)
 	}
+}
+
+// MayStart reports whether a filter that has never answered may still be starting.
+func MayStart(socket string, speakerStarted time.Time) bool {
+	return !lacksVolume(socket) && time.Since(speakerStarted) < startTime
+}
+
+// StatusWithoutAnswer returns the status of a filter that does not answer on a socket.
+func StatusWithoutAnswer(socket string, err error) lb.FilterStatus {
+	if lacksVolume(socket) {
+		return lb.FilterStatus{State: lb.FilterLeftOut}
+	}
+	return lb.FilterStatus{State: lb.FilterNotRunning, Message: err.Error()}
 }
 
 func lacksVolume(socket string) bool {

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/herald-lb/herald/internal/filter/passing"
 	"github.com/herald-lb/herald/internal/speaker/icmptap"
 )
 
@@ -27,7 +28,8 @@ const (
 	minPayload, portsLength = 8, 4
 )
 
-func isCopy(m icmptap.Message) bool { return m.Hops <= copyHops }
+// isCopy also knows the copies of the second chance, which all nodes of a ring get.
+func isCopy(m icmptap.Message) bool { return m.Hops <= copyHops || m.Hops == passing.OfferTTL }
 
 func copyOf(m icmptap.Message) icmptap.Message {
 	m.Hops = copyHops

@@ -16,6 +16,7 @@ import (
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/speaker/echo"
 	"github.com/herald-lb/herald/internal/speaker/nodecheck"
+	"github.com/herald-lb/herald/internal/speaker/passing"
 	"github.com/herald-lb/herald/internal/speaker/relay"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
 	"github.com/herald-lb/herald/internal/speaker/servicestore"
@@ -35,6 +36,7 @@ type Loop struct {
 	layer2    *driver.Driver
 	echo      *echo.Responder
 	relay     *relay.Relay
+	passing   *passing.Loop
 	tolerance *nodecheck.PauseTolerance
 	reporter  *reporter.Reporter
 	host      *nodecheck.HostReport
@@ -54,6 +56,7 @@ type Dependencies struct {
 	Layer2    *driver.Driver
 	Echo      *echo.Responder
 	Relay     *relay.Relay
+	Passing   *passing.Loop
 	Sessions  *sessions.Sessions
 	Reporter  *reporter.Reporter
 }
@@ -69,6 +72,7 @@ func New(l log.Logger, in *Inputs, d Dependencies) *Loop {
 		layer2:    d.Layer2,
 		echo:      d.Echo,
 		relay:     d.Relay,
+		passing:   d.Passing,
 		tolerance: d.Tolerance,
 		reporter:  d.Reporter,
 		host:      d.Host,
@@ -185,6 +189,7 @@ func (l *Loop) readView(ctx context.Context, events []ownership.Event) ([]owners
 	l.sessions.SetNodes(view.Nodes)
 	l.decisions.setView(view)
 	l.echo.SetNodes(view.Nodes)
+	l.passing.SetConfig(view.Config)
 	tolerance := l.tolerance.Update(view.Nodes, view.Links)
 	return append(events, ownership.Cluster{View: view, Tolerance: tolerance}), nil
 }

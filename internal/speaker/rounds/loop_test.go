@@ -35,6 +35,7 @@ import (
 	"github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/speaker/echo"
 	"github.com/herald-lb/herald/internal/speaker/nodecheck"
+	"github.com/herald-lb/herald/internal/speaker/passing"
 	"github.com/herald-lb/herald/internal/speaker/passwords"
 	"github.com/herald-lb/herald/internal/speaker/relay"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
@@ -69,6 +70,7 @@ func newTestSpeaker(t *testing.T, funcs interceptor.Funcs, objects ...client.Obj
 		Layer2:    layer2,
 		Echo:      echo.New(l, node),
 		Relay:     relay.New(l),
+		Passing:   passing.New(l, passing.Settings{Node: node}, passing.Dependencies{}),
 		Sessions: sessions.New(l, sessions.Settings{Namespace: namespace, Node: node}, sessions.Dependencies{
 			BGP: s.bgp, BFD: &speakertest.BFD{}, Paths: sessions.NewPaths(s.bgp),
 			Cache: c.API, Events: s.events, States: reporting.NewBGPSessionStates(l, c, r.Guard(), namespace, "", node),

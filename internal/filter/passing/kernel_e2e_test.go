@@ -1,0 +1,303 @@
+//go:build e2e
+
+package passing
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/nftables/expr"
+	"github.com/google/nftables/xt"
+	"golang.org/x/sys/unix"
+
+	"github.com/herald-lb/herald/internal/net/nft"
+	"github.com/herald-lb/herald/internal/net/nstest"
+	"github.com/herald-lb/herald/internal/net/rawpacket"
+)
+
+func TestAMovedConnectionSurvives(t *testing.T) {
+	inBothFamilies(t, 4, func(l *lan) {
+		for _, node := range l.nodes {
+			node.sysctl("ipv4/conf/all/rp_filter", "1")
+		}
+		conn := l.openAt(l.nodes[1])
+		if passed := l.passed(); passed != 0 {
+			l.t.Errorf("%d segments of a known connection were passed", passed)
+		}
+		for _, node := range l.nodes {
+			l.moveTo(node)
+			l.mustAnswer(conn)
+		}
+		upload := bytes.Repeat([]byte("0123456789"), 100_000)
+		go func() { _, _ = conn.Write(upload) }()
+		echoed := make([]byte, len(upload))
+		if _, err := io.ReadFull(conn, echoed); err != nil || !bytes.Equal(echoed, upload) {
+			l.t.Errorf("the upload is damaged; error: %v", err)
+		}
+		_ = conn.Close()
+		l.await("the FIN to arrive", func() bool {
+			return !l.nodes[1].Succeeds("grep -q :0050.[0-9A-F]*:[0-9A-F]*.01 /proc/net/tcp /proc/net/tcp6")
+		})
+	})
+}
+
+func TestALostConnectionGetsAReset(t *testing.T) {
+	inBothFamilies(t, 4, func(l *lan) {
+		entry, dead := l.nodes[0], l.nodes[2]
+		conn := l.openAt(dead)
+		nstest.IP(l.t, "link set "+dead.port+" down")
+		for _, node := range l.nodes {
+			node.apply(l.stateOf(node, dead))
+		}
+		l.moveTo(entry)
+		l.mustReset(conn)
+		if entry.counts().Laps == 0 || l.nodes[1].counts().Laps+l.nodes[3].counts().Laps != 0 {
+			l.t.Error("the lap has not ended at the node at which it began")
+		}
+	})
+}
+
+// Only the node before the silent one has noticed, and the segments enter at another.
+func TestAHoldResetsNothingAndDelaysNobodyElse(t *testing.T) {
+	inBothFamilies(t, 4, func(l *lan) {
+		entry, before, silent, after := l.nodes[0], l.nodes[1], l.nodes[2], l.nodes[3]
+		waiting, other := l.openAt(silent), l.openAt(after)
+		nstest.IP(l.t, "link set "+silent.port+" nomaster")
+		holding := l.stateOf(before)
+		holding.Hold = true
+		before.apply(holding)
+		l.moveTo(entry)
+		l.mustAnswer(other)
+		if err := ask(waiting, short); !errors.Is(err, os.ErrDeadlineExceeded) {
+			l.t.Fatalf("got %v, want no answer", err)
+		}
+		nstest.IP(l.t, "link set "+silent.port+" master switch")
+		l.mustAnswer(waiting)
+	})
+}
+
+func TestNodesThatDisagreeResetAndNeverCircle(t *testing.T) {
+	inBothFamilies(t, 4, func(l *lan) {
+		entry, a, b, unknown := l.nodes[0], l.nodes[1], l.nodes[2], l.nodes[3]
+		conn := l.openAt(unknown)
+		// Two nodes know only each other, and have no pod, as with externalTrafficPolicy: Local.
+		for node, other := range map[*host]*host{a: b, b: a} {
+			s := l.stateOf(node)
+			s.Rings[0].Others = []netip.Addr{other.address}
+			s.Rings[0].Carriers = s.Rings[0].Others
+			node.apply(s)
+			node.nft("flush table " + l.nftType + " proxy")
+		}
+		l.moveTo(entry)
+		l.mustReset(conn)
+	})
+}
+
+// A node without the rules forwards a segment for a closed port back to the owner of the address.
+func TestNoSegmentCircles(t *testing.T) {
+	inBothFamilies(t, 3, func(l *lan) {
+		entry, plain := l.nodes[0], l.nodes[1]
+		plain.apply(State{Lifetime: time.Minute})
+		plain.sysctl("ipv4/ip_forward", "1")
+		plain.sysctl("ipv6/conf/all/forwarding", "1")
+		plain.IP(l.t, fmt.Sprintf("neighbor replace %s dev eth0 lladdr %s", l.service.Addr(), entry.mac))
+		l.moveTo(entry)
+		for ttl := 1; ttl <= 255; ttl++ {
+			l.sendStray(81, byte(ttl), 1)
+		}
+		l.await("a second pass", func() bool { return entry.counts().Passed > 255 })
+		time.Sleep(short)
+		if passed := entry.counts().Passed; passed > 255*3 {
+			l.t.Errorf("255 segments were passed %d times", passed)
+		}
+	})
+}
+
+func TestAFloodIsNotMultipliedForLong(t *testing.T) {
+	l := newLAN(t, nft.IPv4, 3)
+	entry := l.nodes[0]
+	moved := l.openAt(l.nodes[1])
+	known := l.openAt(entry)
+	l.await("the flood to be noticed", func() bool {
+		l.sendStray(80, 64, 5000)
+		return entry.counts().Flood > 0
+	})
+	before := l.passed()
+	l.sendStray(80, 64, 1000)
+	if after := l.passed(); after != before {
+		t.Errorf("%d more segments were passed", after-before)
+	}
+	l.mustAnswer(known)
+	l.await("the end of the pause", func() bool {
+		l.sendStray(81, 64, 1)
+		return l.passed() > before
+	})
+	l.mustAnswer(moved)
+}
+
+func TestOnlyWorkingHopsAnswerProbes(t *testing.T) {
+	inBothFamilies(t, 7, func(l *lan) {
+		prober, good := l.nodes[0], l.nodes[1]
+		filtered, firewalled, without, strict, blocked := l.nodes[2], l.nodes[3], l.nodes[4], l.nodes[5], l.nodes[6]
+		_, err := runNft(fmt.Sprintf(`table bridge guard { chain c { type filter hook forward priority 0;
+			iifname %s meta l4proto tcp %s saddr != %s drop; }; }`, filtered.port, l.nftType, filtered.address))
+		if err != nil {
+			l.t.Fatal(err)
+		}
+		l.t.Cleanup(func() { _, _ = runNft("delete table bridge guard") })
+		firewalled.nft("table inet wall { chain c { type filter hook output priority 0; meta l4proto tcp ct state untracked drop; }; }")
+		without.apply(State{Lifetime: time.Minute})
+		strict.sysctl("netfilter/nf_conntrack_tcp_loose", "0")
+		blocked.nft(fmt.Sprintf("table inet wall { chain c { type filter hook prerouting priority raw; %s daddr %s drop; }; }",
+			l.nftType, l.service.Addr()))
+
+		var answered []netip.Addr
+		l.await("three answers", func() bool {
+			answered = append(answered, prober.apply(l.stateOf(prober)).Answered...)
+			return len(answered) >= 3
+		})
+		if !slices.Equal(slices.Compact(answered), []netip.Addr{good.address}) {
+			l.t.Errorf("answers from %v, want only %s", answered, good.address)
+		}
+		for _, sender := range []*host{filtered, firewalled} {
+			sender.apply(l.stateOf(sender))
+			time.Sleep(short)
+			if got := sender.apply(l.stateOf(sender)).Answered; got != nil {
+				l.t.Errorf("%s, whose copies are dropped, has answers from %v", sender.address, got)
+			}
+		}
+	})
+}
+
+// The imitated kernel refuses the transaction as one without dup does: with ENOENT for a rule.
+func TestAKernelWithoutDupKeepsNoRules(t *testing.T) {
+	l := newLAN(t, nft.IPv4, 3)
+	node := l.nodes[0]
+	conn := l.openAt(l.nodes[1])
+	usual := replace
+	t.Cleanup(func() { replace = usual })
+	replace = func(table *nft.Table, fill func(*nft.Builder), flags ...bool) error {
+		return usual(table, func(b *nft.Builder) {
+			fill(b)
+			b.Chain("missing", all.Then(&expr.Target{Name: "NO_SUCH_TARGET", Info: &xt.Unknown{}}))
+		}, flags...)
+	}
+	var err error
+	node.Inside(t, func() error {
+		err = node.filter.apply(l.stateOf(node, l.nodes[2]), &Result{})
+		return nil
+	})
+	if !errors.Is(err, unix.ENOENT) || !strings.Contains(err.Error(), "nft_dup") {
+		t.Errorf("the error is %v", err)
+	}
+	l.moveTo(node)
+	l.mustReset(conn)
+}
+
+func TestTheRulesOutlastTheFilterAndThenEnd(t *testing.T) {
+	l := newLAN(t, nft.IPv4, 2)
+	entry, other := l.nodes[0], l.nodes[1]
+	conn := l.openAt(other)
+	l.moveTo(entry)
+	s := l.stateOf(entry)
+	s.Lifetime = 5 * time.Second
+	for range 20 { // each new process replaces the table
+		entry.filter = family{Family: l.family}
+		asked := make(chan error)
+		go func() { asked <- errors.Join(ask(conn, long), ask(conn, long), ask(conn, long)) }()
+		entry.apply(s)
+		if err := <-asked; err != nil {
+			t.Fatal(err)
+		}
+	}
+	l.await("the rules to end", func() bool { return ask(conn, long) != nil })
+	l.mustReset(conn)
+
+	entry.filter = family{Family: l.family}
+	entry.apply(State{Lifetime: time.Minute})
+	if rules := entry.nft("list ruleset"); strings.Contains(rules, "herald") {
+		t.Errorf("the table of an earlier process is left:\n%s", rules)
+	}
+}
+
+func TestTheRulesCanBeSavedAndReturnAfterAFlush(t *testing.T) {
+	inBothFamilies(t, 3, func(l *lan) {
+		entry := l.nodes[0]
+		conn := l.openAt(l.nodes[2])
+		l.await("an answer", func() bool { return entry.apply(l.stateOf(entry)).Answered != nil })
+		saved := entry.nft("list ruleset")
+		entry.nft("flush ruleset\n" + saved)
+		entry.nft("flush ruleset")
+		entry.apply(l.stateOf(entry))
+		l.moveTo(entry)
+		l.mustAnswer(conn)
+	})
+}
+
+func TestPacketTooBigFollowsItsConnection(t *testing.T) {
+	inBothFamilies(t, 3, func(l *lan) {
+		holder := l.nodes[2]
+		conn := l.openAt(holder)
+		holder.nft("table inet seen { chain c { type filter hook input priority 0; ct state related counter; }; }")
+		l.moveTo(l.nodes[0])
+		client := conn.LocalAddr().(*net.TCPAddr).AddrPort()
+		l.client.Inside(l.t, func() error { return sendTooBig(client, l.service) })
+		l.await("the error", func() bool { return holder.counter("seen") == 1 })
+	})
+}
+
+// sendTooBig sends the error for a segment from the service to the client.
+func sendTooBig(client, service netip.AddrPort) error {
+	ports := binary.BigEndian.AppendUint32(nil, uint32(service.Port())<<16|uint32(client.Port()))
+	quoted := slices.Concat(service.Addr().AsSlice(), client.Addr().AsSlice(), ports, make([]byte, 16))
+	network := "ip6:ipv6-icmp"
+	message := slices.Concat([]byte{2, 0, 0, 0, 0, 0, 5, 0}, []byte{0x60, 0, 0, 0, 0, 20, unix.IPPROTO_TCP, 64}, quoted)
+	if service.Addr().Is4() {
+		network = "ip4:icmp"
+		message = slices.Concat([]byte{3, 4, 0, 0, 0, 0, 5, 0}, []byte{0x45, 0, 0, 40, 0, 0, 0x40, 0, 64, unix.IPPROTO_TCP, 0, 0}, quoted)
+		binary.BigEndian.PutUint16(message[2:], rawpacket.Checksum(message))
+	}
+	conn, err := net.Dial(network, service.Addr().String())
+	if err != nil {
+		return err
+	}
+	_, err = conn.Write(message)
+	return errors.Join(err, conn.Close())
+}
+
+func TestAnAddressOfTheNodeItselfIsLeftAlone(t *testing.T) {
+	inBothFamilies(t, 2, func(l *lan) {
+		node := l.nodes[0]
+		node.IP(l.t, fmt.Sprintf("address add %s dev eth0 nodad", l.service.Addr()))
+		node.nft("table inet seen { chain c { type filter hook input priority 0; tcp dport 22 counter; }; }")
+		l.moveTo(node)
+		l.sendStray(22, 64, 1)
+		l.await("the segment", func() bool { return node.counter("seen") == 1 })
+		if passed := l.passed(); passed != 0 {
+			l.t.Errorf("%d segments were passed", passed)
+		}
+	})
+}
+
+func TestTheKernelTakesTheLargestState(t *testing.T) {
+	l := newLAN(t, nft.IPv6, 2)
+	entry := l.nodes[0]
+	conn := l.openAt(l.nodes[1])
+	s := largestState(entry.link)
+	last := &s.Rings[MaxRings-1]
+	last.Ranges[len(last.Ranges)-1] = [2]netip.Addr{l.service.Addr(), netip.MustParseAddr("ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff")}
+	last.Others[0] = l.nodes[1].address
+	entry.apply(s)
+	l.moveTo(entry)
+	l.mustAnswer(conn)
+}

@@ -1,0 +1,35 @@
+// Package secondchance decides how a node passes TCP segments to other nodes, so that an open
+// connection lives as long as its node and its pod. It is pure. internal/speaker/passing gives it
+// the facts, and internal/filter/passing applies the result with nftables.
+//
+// A connection lives in the connection tracking of the node at which it has entered. After a move
+// of the address, or a new hash of the router, its segments arrive at another node. There,
+// kube-proxy would choose a pod anew, and the client would get a reset. Instead, the nodes form a
+// ring, and pass such a segment on until one knows the connection. That node answers the client
+// directly. After a lap without a taker, kube-proxy gets the segment.
+//
+//	rings.go  Which nodes form a ring, and for which addresses?
+//	hops.go   Which of them get segments, and how long does a node wait for a silent one?
+//
+// # Rare cases
+//
+//   - A lap skips a node that has been silent for longer than the wait. Its connections still go on
+//     if their clients send nothing until it is back.
+//   - Pings notice a silent node after its pause tolerance. A hop that fails only for passed
+//     segments is noticed within 4 s. Segments that enter it meanwhile are lost, and TCP repeats them.
+//   - The rules of a node whose speaker is away stay as they are. If the next node dies meanwhile,
+//     moved connections wait for the new speaker, or break after a minute.
+//   - A node waits for a minute after its link was down, also for a node that has really died
+//     meanwhile. If the link keeps its carrier, the minute counts from the start of the silence.
+//   - While a node waits, no lost connection gets a reset from it, in any of its rings.
+//   - A node that has lost its rules, for example to "nft flush ruleset", resets the moved
+//     connections that pass it in the 2 s until they are back.
+//   - More than 10,000 laps without a taker in a few seconds count as a flood, also if a dead node
+//     has had so many busy connections. Moved connections that send in the next 10 s break.
+//   - A node that an advertisement no longer selects leaves the ring at once.
+//   - A link needs an address in a subnet that it shares with the other nodes, of the same IP
+//     family as the Service's address. A /32, a /128 or a link-local address is not enough.
+//   - A client more than 32 routers away may miss some nodes of a large ring.
+//   - A node without the rules answers each probe with an ICMP error to 192.0.2.112 or 2001:db8::112.
+//   - With kube-proxy in iptables mode, a stray ACK from outside loadBalancerSourceRanges gets a reset.
+package secondchance

@@ -1,0 +1,187 @@
+package secondchance
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// Time is a reading of a monotonic clock. It must be positive, because zero stands for "not set".
+type Time = time.Duration
+
+// The filter has room for so many rings, with so many ranges in all.
+const (
+	MaxRings  = 32
+	MaxRanges = 4096
+)
+
+// Group is a set of pools of one IP family that the same nodes advertise.
+type Group struct {
+	pools []lb.PoolName
+	// nodes is sorted, which is the order of the ring.
+	nodes  []lb.NodeName
+	ranges [][2]netip.Addr
+}
+
+// Groups returns the groups of a node, those with few ranges first. Pools of node addresses have no
+// ranges, and need none: such an address never moves.
+func Groups(c lb.Config, self lb.NodeName) (out []Group) {
+	index := map[string]int{}
+	for _, pool := range c.Pools {
+		nodes := c.AdvertisingNodes(pool.Name)
+		if !slices.Contains(nodes, self) {
+			continue
+		}
+		names := fmt.Sprint(nodes)
+		for _, r := range pool.Ranges {
+			key := lb.FamilyOf(r.First) + names
+			if _, known := index[key]; !known {
+				index[key] = len(out)
+				out = append(out, Group{nodes: nodes})
+			}
+			g := &out[index[key]]
+			g.pools = append(g.pools, pool.Name)
+			g.ranges = append(g.ranges, [2]netip.Addr{r.First, r.Last})
+		}
+	}
+	for i, g := range out {
+		out[i].pools = lb.SortedSet(g.pools)
+		out[i].ranges = merged(g.ranges)
+	}
+	slices.SortStableFunc(out, func(a, b Group) int { return cmp.Compare(len(a.ranges), len(b.ranges)) })
+	return out
+}
+
+// merged sorts ranges, and joins those that overlap or touch.
+func merged(ranges [][2]netip.Addr) (out [][2]netip.Addr) {
+	slices.SortFunc(ranges, func(a, b [2]netip.Addr) int { return a[0].Compare(b[0]) })
+	for _, r := range ranges {
+		last := len(out) - 1
+		switch {
+		case last < 0 || out[last][1].Less(r[0].Prev()):
+			out = append(out, r)
+		case out[last][1].Less(r[1]):
+			out[last][1] = r[1]
+		}
+	}
+	return out
+}
+
+// Facts is what a speaker knows at one moment.
+type Facts struct {
+	Self   lb.NodeName
+	Groups []Group
+	// Links are those of this node.
+	Links []Link
+	// Nodes are the nodes that have or had a speaker, this one included.
+	Nodes map[lb.NodeName]Node
+	// Answered lists the addresses that have answered a probe since the last update.
+	Answered []netip.Addr
+}
+
+// Link is a link of this node.
+type Link struct {
+	Index    int
+	Networks []lb.Network
+	// Down means that the link does not work, or has not recovered yet.
+	Down bool
+	// Silent means that nobody replies to pings on the link.
+	Silent bool
+}
+
+// Node is what the failure detector knows about a node.
+type Node struct {
+	// Gossip is the address of its speaker.
+	Gossip netip.Addr
+	// Networks are those in which the node last forwarded packets.
+	Networks []lb.Network
+	// FailedSince estimates when the node or its speaker last stopped replying, or is 0.
+	FailedSince Time
+	// ShutDown means that its speaker has left, and expected no successor.
+	ShutDown bool
+}
+
+// addressIn returns the address by which all speakers know a node in a subnet, if it has one.
+func (n Node) addressIn(subnet netip.Prefix) netip.Addr {
+	if subnet.Contains(n.Gossip) {
+		return n.Gossip
+	}
+	for _, network := range n.Networks {
+		if network.Addr.Masked() == subnet {
+			return network.Addr.Addr()
+		}
+	}
+	return netip.Addr{}
+}
+
+// Ring says where the unknown segments go that arrive on a link for some addresses. They leave on
+// the same link, so that they pass a strict rp_filter as the client's own do.
+type Ring struct {
+	// Link is the index of the link.
+	Link int
+	// Ranges holds the first and last address of each range, sorted.
+	Ranges [][2]netip.Addr
+	// Self is the address by which the other nodes know this one.
+	Self netip.Addr
+	// Others are the other nodes, in the order of the ring, beginning with the next one.
+	Others []netip.Addr
+	// Carriers are those of the Others that get segments, in the same order.
+	Carriers []netip.Addr
+}
+
+// place is a node in a subnet.
+type place struct {
+	node   lb.NodeName
+	subnet netip.Prefix
+}
+
+// member is a node in a ring.
+type member struct {
+	place
+	address netip.Addr
+}
+
+// membersOn returns the ring of a group on a link, beginning with this node, or nil. Of several
+// subnets, all nodes choose the one with the most nodes, and then the lowest.
+func (p *Planner) membersOn(l Link, g Group, f Facts) (best []member) {
+	for _, network := range l.Networks {
+		if network.Addr.Bits() == 0 || !network.HasFamily(g.ranges[0][0]) {
+			continue
+		}
+		members := p.membersIn(network.Addr.Masked(), g, f)
+		winsTie := len(members) == len(best) && best != nil && members[0].subnet.Compare(best[0].subnet) < 0
+		if len(members) > len(best) || winsTie {
+			best = members
+		}
+	}
+	self := slices.IndexFunc(best, func(m member) bool { return m.node == f.Self })
+	if self < 0 || len(best) < 2 || len(best) > lb.MaxRingNodes {
+		return nil
+	}
+	return slices.Concat(best[self:], best[:self])
+}
+
+// membersIn returns the nodes of a group in a subnet, but at most one more than a ring can have.
+func (p *Planner) membersIn(subnet netip.Prefix, g Group, f Facts) (out []member) {
+	for _, name := range g.nodes {
+		node, hasSpeaker := f.Nodes[name]
+		if !hasSpeaker {
+			continue
+		}
+		at := place{name, subnet}
+		address := cmp.Or(node.addressIn(subnet), p.addresses[at])
+		isTaken := func(m member) bool { return m.address == address } // as on each node's docker0
+		if !address.IsValid() || slices.ContainsFunc(out, isTaken) {
+			continue
+		}
+		out = append(out, member{at, address})
+		if len(out) > lb.MaxRingNodes {
+			break
+		}
+	}
+	return out
+}
