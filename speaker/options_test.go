@@ -25,6 +25,7 @@ func defaults() options {
 		gossip:  gossipOptions{bindPort: 7946},
 		refresh: time.Minute, drainTime: 5 * time.Second, layer2DrainTime: 10 * time.Minute, restartTime: 30 * time.Second, watchInterval: 50 * time.Millisecond,
 		filterSocket: "/run/herald/filter.sock", resetDelay: 10 * time.Second,
+		secondChance: true, secondChanceWait: 5 * time.Second,
 		frr: frrOptions{debounceTimeout: 3000},
 	}
 }
@@ -70,6 +71,7 @@ func TestOptions(t *testing.T) {
 				"--frrk8s-namespace=frr", "--frrk8s-secret-passthrough", "--bgp-debounce-timeout=500", "--l2-refresh-interval=0", "--bgp-drain-time=1m", "--l2-drain-time=1h", "--l2-restart-time=0",
 				"--tls-min-version=VersionTLS12", "--tls-curve-preferences=29", "--tls-cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
 				"--metrics-cert-dir=/metrics", "--filter-socket=/filter.sock", "--dead-pod-reset-delay=0",
+				"--second-chance=false", "--second-chance-wait=0",
 			},
 			func(o *options) {
 				*o = options{
@@ -119,6 +121,7 @@ func TestInvalidOptionsAreRejected(t *testing.T) {
 		"an unknown choice of pings":           {"", "--l2-ping=some", "want all, nodes or none"},
 		"a pause tolerance of a minute":        {"", "--l2-pause-tolerance=1m", "from 0s to 30s"},
 		"a reset delay of an hour":             {"", "--dead-pod-reset-delay=1h", "--dead-pod-reset-delay"},
+		"a wait of two minutes":                {"", "--second-chance-wait=2m", "--second-chance-wait"},
 		"a negative restart time":              {"", "--l2-restart-time=-1s", "--l2-restart-time"},
 		"a debounce time of 0":                 {"", "--bgp-debounce-timeout=0", "--bgp-debounce-timeout"},
 		"an unknown flag":                      {"", "--announce-everything", "announce-everything"},

@@ -330,6 +330,12 @@ func (c Comparison) pathsOf(name lb.NodeName) (p paths) {
 	return p
 }
 
+// HasLostPodNetwork reports whether the open connections of a node to other nodes' pods hang. Each
+// of its two causes also makes the node unfit for such pods.
+func (c Comparison) HasLostPodNetwork(name lb.NodeName) bool {
+	return c.isCutOff(name) || c.byCondition(name, c.nodes[name]).Grade == Unfit
+}
+
 // isCutOff reports whether a node has lost the pod network, in both directions.
 func (c Comparison) isCutOff(name lb.NodeName) bool {
 	hasFailed := c.witnessed.podNetwork && c.podNetworkOf(name) == Failed

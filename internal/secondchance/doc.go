@@ -8,8 +8,10 @@
 // ring, and pass such a segment on until one knows the connection. That node answers the client
 // directly. After a lap without a taker, kube-proxy gets the segment.
 //
-//	rings.go  Which nodes form a ring, and for which addresses?
-//	hops.go   Which of them get segments, and how long does a node wait for a silent one?
+//	planner.go  What does an update decide? Begin here.
+//	groups.go   Which addresses share a ring?
+//	rings.go    Which nodes form it?
+//	hops.go     Which of them get segments, and how long does a node wait for a silent one?
 //
 // # Rare cases
 //
@@ -26,6 +28,8 @@
 //     connections that pass it in the 2 s until they are back.
 //   - More than 10,000 laps without a taker in a few seconds count as a flood, also if a dead node
 //     has had so many busy connections. Moved connections that send in the next 10 s break.
+//   - A node that has lost the pod network is skipped, so its moved connections get a reset, also
+//     those to its own pods. If all programs of a node hang, its moved connections wait for a minute.
 //   - A node that an advertisement no longer selects leaves the ring at once.
 //   - A link needs an address in a subnet that it shares with the other nodes, of the same IP
 //     family as the Service's address. A /32, a /128 or a link-local address is not enough.

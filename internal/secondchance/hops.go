@@ -2,12 +2,8 @@ package secondchance
 
 import (
 	"cmp"
-	"maps"
-	"net/netip"
 	"slices"
 	"time"
-
-	"github.com/herald-lb/herald/internal/lb"
 )
 
 // A hop is the way to another node of a ring. Each update is followed by a probe over each hop.
@@ -60,102 +56,6 @@ type hop struct {
 
 func (h *hop) carries() bool { return h.state == isProven || h.state == isWaiting }
 func (h *hop) inDoubt() bool { return h.state == isNew || h.state == isWaiting }
-
-// Planner decides for one node. Its zero value knows no hop, and waits for no node.
-type Planner struct {
-	// Wait is how long a silent node may take to return, from the start of its silence.
-	Wait time.Duration
-
-	hops map[netip.Addr]*hop
-	// addresses keeps the members of the rings while they publish no networks, as after a gap.
-	addresses map[place]netip.Addr
-	// probedAt is the time of the last update.
-	probedAt Time
-}
-
-// Decision is the result of an update.
-type Decision struct {
-	Rings []Ring
-	// Hold means that no unknown segment may get a reset.
-	Hold bool
-	// Pause is the time until the next update, unless the facts change sooner.
-	Pause time.Duration
-	// Settled means that each hop has had its time to answer.
-	Settled bool
-	// Hops and OmittedPools are for [lb.SecondChance].
-	Hops         []lb.ProvenHops
-	OmittedPools []lb.PoolName
-	// Proven, Waiting and Skipped count the hops. New ones count as waiting.
-	Proven, Waiting, Skipped int
-}
-
-// Update decides. The caller then sends a probe to the Others of each ring.
-func (p *Planner) Update(now Time, f Facts) Decision {
-	d := Decision{Pause: RestPause, Settled: true}
-	hops := map[netip.Addr]*hop{}
-	addresses := map[place]netip.Addr{}
-	carriers := map[netip.Prefix][]lb.NodeName{}
-	ranges := 0
-	for _, g := range f.Groups {
-		for _, l := range f.Links {
-			members := p.membersOn(l, g, f)
-			if members == nil {
-				continue
-			}
-			if len(d.Rings) == MaxRings || ranges+len(g.ranges) > MaxRanges {
-				d.OmittedPools = append(d.OmittedPools, g.pools...)
-				continue
-			}
-			ranges += len(g.ranges)
-			self := members[0]
-			addresses[self.place] = self.address
-			ring := Ring{Link: l.Index, Ranges: g.ranges, Self: self.address}
-			var names []lb.NodeName
-			for _, m := range members[1:] {
-				if hops[m.address] == nil {
-					hops[m.address] = p.updateHop(now, m, l, members, f)
-					d.add(hops[m.address], l, f.Nodes[m.node])
-				}
-				addresses[m.place] = m.address
-				ring.Others = append(ring.Others, m.address)
-				if hops[m.address].carries() {
-					ring.Carriers = append(ring.Carriers, m.address)
-					names = append(names, m.node)
-				}
-			}
-			d.Rings = append(d.Rings, ring)
-			carriers[self.subnet] = append(carriers[self.subnet], names...)
-		}
-	}
-	for _, subnet := range slices.SortedFunc(maps.Keys(carriers), netip.Prefix.Compare) {
-		d.Hops = append(d.Hops, lb.ProvenHops{Subnet: subnet, Nodes: lb.SortedSet(carriers[subnet])})
-	}
-	d.OmittedPools = lb.SortedSet(d.OmittedPools)
-	p.hops = hops
-	p.addresses = addresses
-	p.probedAt = now
-	return d
-}
-
-func (d *Decision) add(h *hop, l Link, n Node) {
-	switch {
-	case h.state == isProven:
-		d.Proven++
-	case h.state == isSkipped:
-		d.Skipped++
-	default:
-		d.Waiting++
-	}
-	// A link can stay down for good. Its hops lose nothing without a hold, since none is skipped.
-	holds := h.inDoubt() && !l.Down
-	// No pings watch a node whose speaker has left, but it has its connections until it is off.
-	isStopping := h.state == isProven && n.ShutDown
-	if holds || isStopping {
-		d.Pause = busyPause
-	}
-	d.Hold = d.Hold || holds
-	d.Settled = d.Settled && h.state != isNew
-}
 
 func (p *Planner) updateHop(now Time, m member, l Link, ring []member, f Facts) *hop {
 	node := f.Nodes[m.node]

@@ -2,11 +2,11 @@ package secondchance
 
 import (
 	"cmp"
-	"fmt"
 	"net/netip"
 	"slices"
 	"time"
 
+	"github.com/herald-lb/herald/internal/fitness"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -19,58 +19,6 @@ const (
 	MaxRanges = 4096
 )
 
-// Group is a set of pools of one IP family that the same nodes advertise.
-type Group struct {
-	pools []lb.PoolName
-	// nodes is sorted, which is the order of the ring.
-	nodes  []lb.NodeName
-	ranges [][2]netip.Addr
-}
-
-// Groups returns the groups of a node, those with few ranges first. Pools of node addresses have no
-// ranges, and need none: such an address never moves.
-func Groups(c lb.Config, self lb.NodeName) (out []Group) {
-	index := map[string]int{}
-	for _, pool := range c.Pools {
-		nodes := c.AdvertisingNodes(pool.Name)
-		if !slices.Contains(nodes, self) {
-			continue
-		}
-		names := fmt.Sprint(nodes)
-		for _, r := range pool.Ranges {
-			key := lb.FamilyOf(r.First) + names
-			if _, known := index[key]; !known {
-				index[key] = len(out)
-				out = append(out, Group{nodes: nodes})
-			}
-			g := &out[index[key]]
-			g.pools = append(g.pools, pool.Name)
-			g.ranges = append(g.ranges, [2]netip.Addr{r.First, r.Last})
-		}
-	}
-	for i, g := range out {
-		out[i].pools = lb.SortedSet(g.pools)
-		out[i].ranges = merged(g.ranges)
-	}
-	slices.SortStableFunc(out, func(a, b Group) int { return cmp.Compare(len(a.ranges), len(b.ranges)) })
-	return out
-}
-
-// merged sorts ranges, and joins those that overlap or touch.
-func merged(ranges [][2]netip.Addr) (out [][2]netip.Addr) {
-	slices.SortFunc(ranges, func(a, b [2]netip.Addr) int { return a[0].Compare(b[0]) })
-	for _, r := range ranges {
-		last := len(out) - 1
-		switch {
-		case last < 0 || out[last][1].Less(r[0].Prev()):
-			out = append(out, r)
-		case out[last][1].Less(r[1]):
-			out[last][1] = r[1]
-		}
-	}
-	return out
-}
-
 // Facts is what a speaker knows at one moment.
 type Facts struct {
 	Self   lb.NodeName
@@ -79,6 +27,8 @@ type Facts struct {
 	Links []Link
 	// Nodes are the nodes that have or had a speaker, this one included.
 	Nodes map[lb.NodeName]Node
+	// Fitness holds the results of the nodes' checks.
+	Fitness fitness.Nodes
 	// Answered lists the addresses that have answered a probe since the last update.
 	Answered []netip.Addr
 }

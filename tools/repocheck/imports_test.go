@@ -60,7 +60,7 @@ var rules = map[string]rule{
 	"internal/plan":     {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/fitness", "internal/report"}},
 	"internal/report":   {reason: pureDecision, pure: true, mayImport: []string{"api/v1beta1", "internal/lb", "internal/fitness"}},
 
-	"internal/secondchance": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
+	"internal/secondchance": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/fitness"}},
 
 	"internal/l2/conflict":  {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
 	"internal/l2/liveness":  {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/plan"}},

@@ -97,7 +97,7 @@ type Driver struct {
 	regraded wake.Signal
 	// failuresChanged signals Actions.UnreachableChanged.
 	failuresChanged wake.Signal
-	// presenceChanged signals Actions.PresenceChanged, and changes of this node's status.
+	// presenceChanged signals Actions.PresenceChanged, and changes of the status and the grades.
 	presenceChanged wake.Signal
 	// witnesses collects the other speakers' reports about silent nodes. They bypass the Machine.
 	witnesses witnesses
@@ -253,8 +253,8 @@ func (d *Driver) InspectNodes(read func(*liveness.View)) {
 	d.Inspect(func(m *ownership.Machine) { read(m.Nodes()) })
 }
 
-// PresenceChanged signals to one receiver that a node, a speaker or a link of this node has failed,
-// or is back.
+// PresenceChanged signals to one receiver that a node, a speaker, a check or a link of this node has
+// failed, or is back.
 func (d *Driver) PresenceChanged() <-chan struct{} { return d.presenceChanged }
 
 // Now returns the time of the Machine.
@@ -421,7 +421,7 @@ func (d *Driver) carryOut(a *ownership.Actions) {
 	if a.UnreachableChanged {
 		d.failuresChanged.Notify()
 	}
-	if a.PresenceChanged || a.StatusChanged {
+	if a.PresenceChanged || a.StatusChanged || a.Regraded {
 		d.presenceChanged.Notify()
 	}
 	if a.Nodes != nil {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/filter/passing"
 	"github.com/herald-lb/herald/internal/l2/liveness"
+	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/process/wake"
@@ -39,6 +40,7 @@ type Settings struct {
 type Dependencies struct {
 	Liveness interface {
 		InspectNodes(func(*liveness.View))
+		Grades() ownership.Grades
 		PresenceChanged() <-chan struct{}
 		Now() liveness.Time
 	}
@@ -181,6 +183,7 @@ func (l *Loop) facts() (f secondchance.Facts, status lb.SecondChance) {
 			f = factsOf(v, *groups)
 		}
 	})
+	f.Fitness = l.Liveness.Grades().Nodes
 	return f, status
 }
 

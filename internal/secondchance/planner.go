@@ -1,0 +1,119 @@
+package secondchance
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/herald-lb/herald/internal/fitness"
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// Planner decides for one node. Its zero value knows no hop, and waits for no node.
+type Planner struct {
+	// Wait is how long a silent node may take to return, from the start of its silence.
+	Wait time.Duration
+
+	hops map[netip.Addr]*hop
+	// addresses keeps the members of the rings while they publish no networks, as after a gap.
+	addresses map[place]netip.Addr
+	// probedAt is the time of the last update.
+	probedAt Time
+}
+
+// Decision is the result of an update.
+type Decision struct {
+	Rings []Ring
+	// Hold means that no unknown segment may get a reset.
+	Hold bool
+	// Pause is the time until the next update, unless the facts change sooner.
+	Pause time.Duration
+	// Settled means that each hop has had its time to answer.
+	Settled bool
+	// Hops and OmittedPools are for [lb.SecondChance].
+	Hops         []lb.ProvenHops
+	OmittedPools []lb.PoolName
+	// Proven, Waiting and Skipped count the hops. New ones count as waiting.
+	Proven, Waiting, Skipped int
+}
+
+// Update decides. The caller then sends a probe to the Others of each ring.
+func (p *Planner) Update(now Time, f Facts) Decision {
+	d := Decision{Pause: RestPause, Settled: true}
+	next := Planner{Wait: p.Wait, hops: map[netip.Addr]*hop{}, addresses: map[place]netip.Addr{}, probedAt: now}
+	ranges := 0
+	for _, g := range f.Groups {
+		for _, l := range f.Links {
+			members := p.membersOn(l, g, f)
+			if members == nil {
+				continue
+			}
+			if len(d.Rings) == MaxRings || ranges+len(g.ranges) > MaxRanges {
+				d.OmittedPools = append(d.OmittedPools, g.pools...)
+				continue
+			}
+			ranges += len(g.ranges)
+			for _, m := range members {
+				next.addresses[m.place] = m.address
+				if m.node != f.Self && next.hops[m.address] == nil {
+					next.hops[m.address] = p.updateHop(now, m, l, members, f)
+					d.add(next.hops[m.address], l, f.Nodes[m.node])
+				}
+			}
+			d.Rings = append(d.Rings, next.ring(l, g, members, f))
+		}
+	}
+	*p = next
+	d.Hops = p.provenHops()
+	d.OmittedPools = lb.SortedSet(d.OmittedPools)
+	return d
+}
+
+// ring skips a node that has lost the pod network. It knows its connections, but they would hang.
+func (p *Planner) ring(l Link, g Group, members []member, f Facts) Ring {
+	r := Ring{Link: l.Index, Ranges: g.ranges, Self: members[0].address}
+	grades := fitness.Compare(f.Fitness, g.nodes, fitness.Demand{Address: r.Self})
+	for _, m := range members[1:] {
+		r.Others = append(r.Others, m.address)
+		if p.hops[m.address].carries() && !grades.HasLostPodNetwork(m.node) {
+			r.Carriers = append(r.Carriers, m.address)
+		}
+	}
+	return r
+}
+
+func (p *Planner) provenHops() (out []lb.ProvenHops) {
+	nodes := map[netip.Prefix][]lb.NodeName{}
+	for at, address := range p.addresses {
+		list := nodes[at.subnet]
+		if h := p.hops[address]; h != nil && h.carries() {
+			list = append(list, at.node)
+		}
+		nodes[at.subnet] = list
+	}
+	for _, subnet := range slices.SortedFunc(maps.Keys(nodes), netip.Prefix.Compare) {
+		out = append(out, lb.ProvenHops{Subnet: subnet, Nodes: lb.SortedSet(nodes[subnet])})
+	}
+	return out
+}
+
+func (d *Decision) add(h *hop, l Link, n Node) {
+	switch {
+	case h.state == isProven:
+		d.Proven++
+	case h.state == isSkipped:
+		d.Skipped++
+	default:
+		d.Waiting++
+	}
+	// A link can stay down for good. Its hops lose nothing without a hold, since none is skipped.
+	holds := h.inDoubt() && !l.Down
+	// No pings watch a node whose speaker has left, but it has its connections until it is off.
+	isStopping := h.state == isProven && n.ShutDown
+	if holds || isStopping {
+		d.Pause = busyPause
+	}
+	d.Hold = d.Hold || holds
+	d.Settled = d.Settled && h.state != isNew
+}
