@@ -151,8 +151,9 @@ spec:
               readOnly: true
             - name: filter-socket
               mountPath: /run/herald
-        # The filter keeps clients away from the pods of a dead node. It takes its orders from the
-        # speaker, so that the speaker does not need NET_ADMIN.
+        # The filter keeps clients away from the pods of a dead node, and passes the segments of unknown
+        # connections to other nodes. It takes its orders from the speaker, so that the speaker does
+        # not need NET_ADMIN.
         - name: filter
           image: ghcr.io/herald-lb/speaker
           imagePullPolicy: IfNotPresent
@@ -162,7 +163,7 @@ spec:
             requests:
               cpu: 10m
               memory: 16Mi
-          # NET_ADMIN is for nftables and conntrack. NET_RAW is for the segments that wake silent clients.
+          # NET_ADMIN is for nftables and conntrack. NET_RAW is for the segments that wake silent clients, and for probes.
           securityContext:
             runAsUser: 0
             allowPrivilegeEscalation: false

@@ -105,6 +105,26 @@ func TestTheResetDelay(t *testing.T) {
 	}
 }
 
+func TestTheSecondChance(t *testing.T) {
+	for values, want := range map[string]string{
+		"{enabled: false, wait: 2s}": "--second-chance=false",
+		"{wait: 0}":                  "--second-chance-wait=0",
+		"{wait: 2.5s}":               "--second-chance-wait=2.5s",
+		"{wait: 1m}":                 "--second-chance-wait=1m",
+	} {
+		args := speakerPod(t, render(t, "speaker: {secondChance: "+values+"}").objects).Containers[0].Args
+		if got := args[len(args)-1]; got != want {
+			t.Errorf("%s gives the flag %s", values, got)
+		}
+	}
+	for _, wait := range []string{"10", "-1s", "61s", "2m", "never"} {
+		_, err := try("herald", "speaker: {secondChance: {wait: "+wait+"}}")
+		if err == nil || !strings.Contains(err.Error(), "wait") {
+			t.Errorf("%s: want an error that names the value, got %v", wait, err)
+		}
+	}
+}
+
 func TestAnExtraContainerCannotHaveTheNameOfTheFilter(t *testing.T) {
 	const extra = "extraContainers: [{name: filter, image: mine}]"
 	_, err := try("herald", "speaker: {"+extra+"}")

@@ -288,15 +288,22 @@ speaker:
   # The most unrequested ARP and NDP frames that a speaker sends on an interface in any second, for switches with ARP inspection: at least 4.
   # A failover and many new Services then take longer. With 0, these have no limit, and everything else stays within 10.
   frameLimit: 0
-  # The second container of the pod, which keeps clients away from the pods of a dead node. It has the
-  # capabilities NET_ADMIN and NET_RAW, and uses the speaker's image.
+  # Nodes pass the TCP segments of unknown connections to each other, so that open connections survive
+  # a move of their address or route. This needs the filter.
+  secondChance:
+    enabled: true
+    # How long the open connections through a silent node wait for it, from the start of its silence,
+    # up to 1m. Empty means 5s.
+    wait: ""
+  # The second container of the pod. It keeps clients away from the pods of a dead node, and applies
+  # the second chance. It has the capabilities NET_ADMIN and NET_RAW, and uses the speaker's image.
   filter:
     enabled: true
     # How long open connections to the pods of a dead node wait before they are reset, up to 5m. The
     # pause tolerance is added. Empty means 10s, and 0 turns the resets off.
     resetDelay: ""
     # Empty means the speaker's requests and limits, but a request of 16Mi if the speaker has no
-    # memory limit. The filter needs about 8 MB, and CPU time only after a failure.
+    # memory limit. The filter needs about 8 MB, and hardly any CPU time.
     resources: {}
   image:
     repository: ghcr.io/herald-lb/speaker

@@ -85,6 +85,11 @@ spec:
             {{- if not (has (toString .pauseTolerance) (list "" "<nil>")) }}
             - --l2-pause-tolerance={{ .pauseTolerance }}
             {{- end }}
+            {{- if not .secondChance.enabled }}
+            - --second-chance=false
+            {{- else if not (has (toString .secondChance.wait) (list "" "<nil>")) }}
+            - --second-chance-wait={{ .secondChance.wait }}
+            {{- end }}
             {{- if and .filter.enabled (ne (toString .filter.resetDelay) "") }}
             - --dead-pod-reset-delay={{ .filter.resetDelay }}
             {{- end }}
