@@ -10,8 +10,8 @@
 //   - A [Fit] node gets clients.
 //   - A [Doubtful] node keeps its clients, but attracts no new ones. That breaks no connection
 //     within the drain time.
-//   - An [Unfit] node loses its clients at once. That breaks their connections, so it needs
-//     evidence that new connections fail.
+//   - An [Unfit] node loses its clients at once. That breaks the connections without a second
+//     chance, so it needs evidence that new connections fail.
 //
 // Grades are relative. A sign counts against a node only if the same check works on another
 // candidate, and the best candidates are always fit. So what all nodes suffer moves nothing, and

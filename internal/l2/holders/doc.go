@@ -1,8 +1,10 @@
 // Package holders decides how a node answers ARP and NDP for an address, and when clients have to
 // move. It has no goroutines, locks, clocks or sockets: a [Situation] has all facts.
 //
-// A connection lives in the connection tracking of one node, so it breaks when its client gets
-// another MAC address. A holder is a node whose MAC address clients may have cached for an address.
+// A connection lives in the connection tracking of one node. Without a second chance, as with UDP,
+// it breaks when its client gets another MAC address. See package secondchance.
+//
+// A holder is a node whose MAC address clients may have cached for an address.
 // Each speaker sends a [Claim] for each address that it owns or holds. It claims only what it has
 // done itself, and never assumes that another node has sent a burst of gratuitous frames.
 //

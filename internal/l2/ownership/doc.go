@@ -30,16 +30,19 @@
 //
 // # Rare cases
 //
-//   - Open connections can break when a node has no speaker or no VPN for 30 s, or no node may
+// In the first six cases, clients move early. That breaks only the connections that package
+// secondchance cannot save.
+//
+//   - Clients can move when a node has no speaker or no VPN for 30 s, or no node may
 //     announce the address.
-//   - They can break when two speakers are down while an address moves, or all are down at once.
-//   - They can break when a node that was cut off returns after 1.5 s or more, or a switch fails
+//   - They can move when two speakers are down while an address moves, or all are down at once.
+//   - They can move when a node that was cut off returns after 1.5 s or more, or a switch fails
 //     for two seconds or more. Events about takeovers are then wrong.
-//   - They can break when a firewall begins to drop the pings of a node that has two networks and a
+//   - They can move when a firewall begins to drop the pings of a node that has two networks and a
 //     busy link.
-//   - They can break when the speakers of a cluster with two nodes cannot reach each other on port
+//   - They can move when the speakers of a cluster with two nodes cannot reach each other on port
 //     7946.
-//   - They can break while speakers of MetalLB or of an older Herald still run. Failed checks may
+//   - They can move while speakers of MetalLB or of an older Herald still run. Failed checks may
 //     then move no address.
 //   - Two nodes answer for a new address if their speakers have different flags, and the network
 //     hides gratuitous ARP.
