@@ -242,6 +242,22 @@ func TestAFlowWithoutAReplyIsDeleted(t *testing.T) {
 	})
 }
 
+// A client that has waited for a dead node repeats its segment only after another 6 s.
+func TestALostConnectionThatMeetsADeadPodGetsAResetAtOnce(t *testing.T) {
+	inBothFamilies(t, func(n *node) {
+		conn := n.open("tcp", n.service)
+		time.Sleep(short) // a delayed ACK would be tracked again
+		n.filterPod(false)
+		_, err := deleteFlows(nft.FamilyOf(n.service.Addr()), func(flow) bool { return true })
+		n.must(err)
+		_ = conn.SetDeadline(time.Now().Add(nft.Lifetime))
+		_, _ = conn.Write([]byte{1})
+		if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
+			n.t.Errorf("got %v, want a reset", err)
+		}
+	})
+}
+
 func TestSilentClientsGetAReset(t *testing.T) {
 	inBothFamilies(t, func(n *node) {
 		local, err := (&net.Dialer{KeepAlive: -1}).Dial("tcp", n.service.String())

@@ -13,16 +13,18 @@ import (
 )
 
 // table has these rules, in the syntax of nft(8). ENDPOINT is "ip daddr . meta l4proto . th dport",
-// and OPEN is "@on ct status dnat tcp flags != syn".
+// OPEN is "@on ct status dnat tcp flags != syn", and NEW is "@on ct status & (dnat|confirmed) == dnat".
 //
 //	chain forwarded  hook forward     OPEN ENDPOINT @reset update @ended { ct id . tcp sport }
 //	                                  OPEN ENDPOINT @reset reject with tcp reset
-//	                                  @on ct status & (dnat|confirmed) == dnat ENDPOINT @avoid drop
-//	chain local      hook output      the last two
+//	                                  NEW ENDPOINT @avoid tcp flags != syn reject with tcp reset
+//	                                  NEW ENDPOINT @avoid drop
+//	chain local      hook output      the last three
 //	chain arriving   hook prerouting  OPEN ct id . tcp sport @ended reject with tcp reset
 //
 // The first packet of a flow is dropped before connection tracking stores it, so kube-proxy chooses
-// a pod again for the next. A reset would refuse a SYN, which may still get a living pod.
+// a pod again for the next. A reset would refuse a SYN, which may still get a living pod. Any other
+// segment is from a lost connection. A living pod would reset it, too, but only after TCP's next pause.
 //
 // The kernel hands a reset directly to a pod on a bridge. After NAT, it comes from the address of
 // the dead pod, and the client ignores it. So the connection's next segment is rejected before NAT,
@@ -70,11 +72,15 @@ func (t *table) addRules(b *nft.Builder, endpoints []Endpoint) {
 	open := on.Translated().Protocol(unix.IPPROTO_TCP).Bits(nft.TCPFlags, nft.SYN, 0)
 	toEnd := open.Then(t.lookUp(b, "reset", reset)...)
 	toAvoid := on.Status(nft.Translated|nft.Confirmed, nft.Translated).Then(t.lookUp(b, "avoid", avoided)...)
-	resetRule := toEnd.Then(b.Count(resets, nft.Rule{}.Reset())...)
-	dropRule := toAvoid.Then(b.Count(drops, nft.Rule{}.Drop())...)
+	countReset := b.Count(resets, nft.Rule{}.Reset())
+	rules := []nft.Rule{
+		toEnd.Then(countReset...),
+		toAvoid.Protocol(unix.IPPROTO_TCP).Bits(nft.TCPFlags, nft.SYN, 0).Then(countReset...),
+		toAvoid.Then(b.Count(drops, nft.Rule{}.Drop())...),
+	}
 	remember, isRemembered := rememberConnections(b)
-	b.Filter("forwarded", nftables.ChainHookForward, nft.FilterPriority, toEnd.Then(remember...), resetRule, dropRule)
-	b.Filter("local", nftables.ChainHookOutput, nft.FilterPriority, resetRule, dropRule)
+	b.Filter("forwarded", nftables.ChainHookForward, nft.FilterPriority, append([]nft.Rule{toEnd.Then(remember...)}, rules...)...)
+	b.Filter("local", nftables.ChainHookOutput, nft.FilterPriority, rules...)
 	b.Filter("arriving", nftables.ChainHookPrerouting, nft.TrackedPriority, open.Then(isRemembered...).Reset())
 }
 
