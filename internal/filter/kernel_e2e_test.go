@@ -245,6 +245,9 @@ func TestAFlowWithoutAReplyIsDeleted(t *testing.T) {
 // A client that has waited for a dead node repeats its segment only after another 6 s.
 func TestALostConnectionThatMeetsADeadPodGetsAResetAtOnce(t *testing.T) {
 	inBothFamilies(t, func(n *node) {
+		for _, setting := range []string{"iptables", "ip6tables"} { // the client is not on a bridge
+			n.must(os.WriteFile("/proc/sys/net/bridge/bridge-nf-call-"+setting, []byte("0"), 0))
+		}
 		conn := n.open("tcp", n.service)
 		time.Sleep(short) // a delayed ACK would be tracked again
 		n.filterPod(false)

@@ -30,6 +30,8 @@
 //     has had so many busy connections. Moved connections that send in the next 10 s break.
 //   - A node that has lost the pod network is skipped, so its moved connections get a reset, also
 //     those to its own pods. If all programs of a node hang, its moved connections wait for a minute.
+//   - If clients arrive on a bridge, a lost connection that kube-proxy gives to a dead pod gets its
+//     reset only when TCP repeats the segment.
 //   - A node that an advertisement no longer selects leaves the ring at once.
 //   - A link needs an address in a subnet that it shares with the other nodes, of the same IP
 //     family as the Service's address. A /32, a /128 or a link-local address is not enough.

@@ -25,9 +25,11 @@ func TestTheListOfSuitesMatchesTheTests(t *testing.T) {
 		}
 	}
 	// The filter can break all connections of a node, and only a kernel shows what it does.
-	for _, name := range tests["internal/filter"] {
-		if !slices.Contains(quick["internal/filter"], name) {
-			t.Errorf("e2e/suites.txt lacks %s: make check runs all tests of the filter", name)
+	for _, directory := range []string{"internal/filter", "internal/filter/passing"} {
+		for _, name := range tests[directory] {
+			if !slices.Contains(quick[directory], name) {
+				t.Errorf("e2e/suites.txt lacks %s: make check runs all tests of the filter", name)
+			}
 		}
 	}
 	for directory, names := range quick {

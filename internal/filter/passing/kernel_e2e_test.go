@@ -289,7 +289,7 @@ func TestAnAddressOfTheNodeItselfIsLeftAlone(t *testing.T) {
 	})
 }
 
-func TestTheKernelTakesTheLargestState(t *testing.T) {
+func TestTheKernelTakesTheLargestRings(t *testing.T) {
 	l := newLAN(t, nft.IPv6, 2)
 	entry := l.nodes[0]
 	conn := l.openAt(l.nodes[1])
