@@ -85,9 +85,10 @@ type BGPAdvertisementSpec struct {
 
 	// TerminatingEndpoints says what a node advertises for a Service with externalTrafficPolicy Local while all endpoints on the node
 	// terminate and another node has a ready endpoint. With "avoid", the node marks its routes as the last choice, and routers send new
-	// connections to the other nodes. Most routers also move the open connections, which then break before their pod has exited. With
-	// "use", the routes stay unchanged until the endpoints stop serving. Open connections then last longer, but new connections fail while
-	// a pod exits. If several advertisements create the same route, "use" has precedence. MetalLB does not have this field. Default: avoid.
+	// connections to the other nodes. Most routers also move the open connections, and only TCP connections with a second chance
+	// survive that. With "use", the routes stay unchanged until the endpoints stop serving. The other connections then last longer, but
+	// new connections fail while a pod exits.
+	// If several advertisements create the same route, "use" has precedence. MetalLB does not have this field. Default: avoid.
 	//
 	// +optional
 	// +kubebuilder:validation:Enum=avoid;use

@@ -61,7 +61,8 @@ type L2AdvertisementSpec struct {
 
 	// DrainTime sets how long a node still serves its existing clients after an address has moved to another node, for example "1h".
 	// Connections that are open stay open during this time. New clients use the new node. With "0s", all clients change to the new
-	// node immediately, and their connections break. If several L2Advertisements select a Service, the shortest time applies.
+	// node immediately. After the change, only TCP connections with a second chance stay open: see "kubectl herald why SERVICE".
+	// If several L2Advertisements select a Service, the shortest time applies.
 	// Default: the flag --l2-drain-time of the speakers, which is 10 minutes.
 	//
 	// +optional

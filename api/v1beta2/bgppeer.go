@@ -202,8 +202,9 @@ type BGPPeerSpec struct {
 	BFDMultiHop *bool `json:"bfdMultiHop,omitempty"`
 
 	// EnableGracefulRestart makes the router keep the routes while the speaker on the node restarts (RFC 4724), if the router
-	// supports graceful restart. Without it, an update of the speakers breaks open connections. You can add the field to an existing
-	// BGPPeer, or remove it. To replace an explicit false by true, first remove the field. Default: false.
+	// supports graceful restart. Without it, an update of the speakers interrupts the routes, and only TCP connections with a second
+	// chance survive that. You can add the field to an existing BGPPeer, or remove it.
+	// To replace an explicit false by true, first remove the field. Default: false.
 	//
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="enableGracefulRestart is immutable: remove the field, and then add it with the new value"

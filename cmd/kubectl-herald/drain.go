@@ -29,7 +29,8 @@ func drainCommand(a *app) *cobra.Command {
 		Use:   "drain NODE",
 		Short: "Show where the addresses of a node would move; with --wait, move them",
 		Long: "Show where the addresses of a node would move. With --wait, the command moves them: it sets the label " + corev1.LabelNodeExcludeBalancers + ",\n" +
-			"waits until the node announces nothing any more, and says when you can power it off. With BGP, existing connections through the node will break.\n" +
+			"waits until the node announces nothing any more, and says when you can power it off.\n" +
+			"It also says whether open TCP connections survive the move. They end when you power off the node at which they entered.\n" +
 			"The pods of the node stay: to evict them, use kubectl drain afterwards.",
 		Example: "  kubectl herald drain node2\n  kubectl herald drain node2 --wait\n  kubectl herald drain node2 --undo",
 		Args:    cobra.ExactArgs(1), ValidArgsFunction: completeNodes(a),
@@ -76,7 +77,7 @@ func drainCommand(a *app) *cobra.Command {
 				fmt.Fprintf(a.ErrOut, "\nServices no longer list the addresses of %s. Change DNS records and port forwardings that name them.", node)
 			}
 			fmt.Fprintf(a.ErrOut, "\n%s announces nothing any more. %s\n%s\n",
-				node, whenSafe(a.now(), d.DrainTime(node, a.now())), wayBack)
+				node, whenSafe(a.now(), d.DrainTime(node, a.now()), d.KeepsConnections(node)), wayBack)
 			return nil
 		},
 	}
@@ -89,11 +90,18 @@ func drainCommand(a *app) *cobra.Command {
 }
 
 // whenSafe returns the message that tells the user when it is safe to power off the node.
-func whenSafe(now time.Time, drainTime time.Duration) string {
-	if drainTime == 0 {
+func whenSafe(now time.Time, drainTime time.Duration, keepsConnections bool) string {
+	const kept = "\nTCP connections that entered at the node stay while it runs, and break when it is turned off."
+	end := now.Add(drainTime).Format("15:04:05")
+	switch {
+	case keepsConnections && drainTime == 0:
+		return "You can power it off now." + kept
+	case keepsConnections:
+		return "Clients can still use the node until " + end + ": power it off after that." + kept
+	case drainTime == 0:
 		return "You can power it off now."
 	}
-	return fmt.Sprintf("Open connections can stay on the node until %s: power it off after that.", now.Add(drainTime).Format("15:04:05"))
+	return "Open connections can stay on the node until " + end + ": power it off after that."
 }
 
 // predictDrain returns what happens when a node gets the exclude label.

@@ -92,6 +92,9 @@ func printPrediction(p printer, all prediction.Prediction) {
 		rows = append(rows, []string{effect, string(r.Peer), r.Prefix, lb.JoinAll(r.Nodes), r.Attributes})
 	}
 	p.table([]string{"ROUTE", "PEER", "PREFIX", "NODES", "ATTRIBUTES"}, rows)
+	for _, c := range all.Connections {
+		p.survival("Open connections of "+lb.JoinNames(c.Services), c.Survival)
+	}
 	p.unreadable(all.Unreadable)
 }
 

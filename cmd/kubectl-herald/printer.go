@@ -65,6 +65,12 @@ func (p printer) notes(notes []diagnosis.Problem) {
 	}
 }
 
+// survival prints whether open connections survive a move.
+func (p printer) survival(title string, s diagnosis.Survival) {
+	fmt.Fprintf(p.out, "\n%s: %s\n", title, s.Message)
+	p.advice(diagnosis.Problem{Reason: s.Reason, Remedy: s.Remedy}, "   ")
+}
+
 // advice prints what to do about a problem.
 func (p printer) advice(problem diagnosis.Problem, indent string) {
 	if problem.Reason != "" && p.wide {

@@ -87,6 +87,9 @@ func printExplanation(p printer, e diagnosis.Explanation) {
 	if e.Endpoints != nil {
 		fmt.Fprintf(p.out, "\nEndpoints: %s\n", describeEndpoints(*e.Endpoints))
 	}
+	if e.Connections != nil {
+		p.survival("Open connections", *e.Connections)
+	}
 
 	rows = nil
 	for _, event := range e.Events {

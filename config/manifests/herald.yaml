@@ -535,9 +535,10 @@ spec:
                 description: |-
                   TerminatingEndpoints says what a node advertises for a Service with externalTrafficPolicy Local while all endpoints on the node
                   terminate and another node has a ready endpoint. With "avoid", the node marks its routes as the last choice, and routers send new
-                  connections to the other nodes. Most routers also move the open connections, which then break before their pod has exited. With
-                  "use", the routes stay unchanged until the endpoints stop serving. Open connections then last longer, but new connections fail while
-                  a pod exits. If several advertisements create the same route, "use" has precedence. MetalLB does not have this field. Default: avoid.
+                  connections to the other nodes. Most routers also move the open connections, and only TCP connections with a second chance
+                  survive that. With "use", the routes stay unchanged until the endpoints stop serving. The other connections then last longer, but
+                  new connections fail while a pod exits.
+                  If several advertisements create the same route, "use" has precedence. MetalLB does not have this field. Default: avoid.
                 enum:
                 - avoid
                 - use
@@ -1222,8 +1223,9 @@ spec:
               enableGracefulRestart:
                 description: |-
                   EnableGracefulRestart makes the router keep the routes while the speaker on the node restarts (RFC 4724), if the router
-                  supports graceful restart. Without it, an update of the speakers breaks open connections. You can add the field to an existing
-                  BGPPeer, or remove it. To replace an explicit false by true, first remove the field. Default: false.
+                  supports graceful restart. Without it, an update of the speakers interrupts the routes, and only TCP connections with a second
+                  chance survive that. You can add the field to an existing BGPPeer, or remove it.
+                  To replace an explicit false by true, first remove the field. Default: false.
                 type: boolean
                 x-kubernetes-validations:
                 - message: 'enableGracefulRestart is immutable: remove the field,
@@ -3323,7 +3325,8 @@ spec:
                 description: |-
                   DrainTime sets how long a node still serves its existing clients after an address has moved to another node, for example "1h".
                   Connections that are open stay open during this time. New clients use the new node. With "0s", all clients change to the new
-                  node immediately, and their connections break. If several L2Advertisements select a Service, the shortest time applies.
+                  node immediately. After the change, only TCP connections with a second chance stay open: see "kubectl herald why SERVICE".
+                  If several L2Advertisements select a Service, the shortest time applies.
                   Default: the flag --l2-drain-time of the speakers, which is 10 minutes.
                 type: string
               interfaces:

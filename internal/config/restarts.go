@@ -116,7 +116,7 @@ func (r Restart) effect() string {
 	case !r.MayBreakConnections:
 		return "a router with graceful restart keeps the routes"
 	case r.graceful:
-		return "open connections may break this time"
+		return "open connections without a second chance may break this time"
 	}
-	return "open connections may break, because enableGracefulRestart is off"
+	return "open connections without a second chance may break, because enableGracefulRestart is off"
 }

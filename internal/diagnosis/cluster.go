@@ -20,6 +20,8 @@ import (
 type Cluster struct {
 	// Namespace is the namespace of Herald.
 	Namespace string
+	// ReadAt is when the reading of the objects began, by the clock of the user's machine.
+	ReadAt time.Time
 	// Installations lists all installations that the user can see. It is empty if nobody has looked
 	// for them.
 	Installations []Installation

@@ -11,6 +11,8 @@
 //     remedy for a failed allocation.
 //   - What do the checks of the nodes show? fitness.go.
 //   - Where does the filter for dead pods not work? filter.go.
+//   - Do open connections survive a move? survival.go. entries.go finds the nodes, and
+//     secondchance.go judges their reports.
 //   - Do clients fail? Package outlook decides. verdict.go and ports.go prepare its input.
 //   - May a router still use a dead node? staleroutes.go.
 //   - Why may a pool not work? poolwarnings.go.

@@ -33,3 +33,10 @@ func (d *Diagnosis) DrainTime(node lb.NodeName, now time.Time) time.Duration {
 	}
 	return longest
 }
+
+// KeepsConnections reports whether TCP connections can stay on a drained node for as long as it runs.
+func (d *Diagnosis) KeepsConnections(node lb.NodeName) bool {
+	r := d.States[node].SecondChance
+	hasHops := func(h lb.ProvenHops) bool { return len(h.Nodes) > 0 }
+	return r != nil && r.State == lb.FilterWorking && slices.ContainsFunc(r.Hops, hasHops)
+}

@@ -33,6 +33,8 @@ type Explanation struct {
 	Quarantined []Quarantined `json:"quarantined,omitempty"`
 	Nodes       []NodeVerdict `json:"nodes,omitempty"`
 	Endpoints   *Endpoints    `json:"endpoints,omitempty"`
+	// Connections is nil if no node announces the Service, or the user cannot read enough.
+	Connections *Survival `json:"openConnections,omitempty"`
 	// Events holds the latest events about the Service, the newest first.
 	Events     []Event      `json:"events,omitempty"`
 	Unreadable []Unreadable `json:"unreadable,omitempty"`
@@ -117,6 +119,9 @@ func (d *Diagnosis) Why(s Service) Explanation {
 	}
 	if d.complete && len(s.Addresses) > 0 && e.Endpoints != nil && e.Endpoints.Ready > 0 {
 		e.Nodes = d.nodeVerdicts(s, e.Addresses)
+	}
+	if survivals := d.Survivals(); survivals != nil && slices.ContainsFunc(e.Addresses, Address.Announced) {
+		e.Connections = new(survivals.OfService(s, s.Addresses))
 	}
 	return e
 }

@@ -44,6 +44,7 @@ func decodeFields(in *v1beta1.NodeReport) Node {
 	if in.StartTime != nil {
 		n.Started = in.StartTime.UTC()
 	}
+	n.PredatesSecondChance = in.Version < secondChanceVersion
 	n.BFDPriorityRefused = in.BFDPriorityRefused
 	n.NonStrictARP = in.NonStrictARP
 	n.GossipAddressLost = in.GossipAddressLost

@@ -11,6 +11,9 @@ import (
 // Version is the version of status.node that this package writes.
 const Version = 6
 
+// secondChanceVersion is the first version that has status.node.secondChance.
+const secondChanceVersion = 6
+
 // Node is what a speaker reports about its node. It is the zero value for a speaker of MetalLB.
 type Node struct {
 	// Started is when the speaker's process started. It is zero for an older speaker.
@@ -40,6 +43,8 @@ type Node struct {
 	Filter *lb.FilterStatus
 	// SecondChance is nil for an older speaker, and while the speaker starts.
 	SecondChance *lb.SecondChance
+	// PredatesSecondChance means that the report has an older version. Only [Decode] sets it.
+	PredatesSecondChance bool
 	// BFDPriorityRefused means that BFD runs without real-time priority.
 	BFDPriorityRefused bool
 	// Conflicts are the addresses of Services that other machines use.

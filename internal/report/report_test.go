@@ -269,3 +269,9 @@ func TestTheInboxPassesEachNewRequestOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestAnOlderSpeakerDiffersFromOneThatStarts(t *testing.T) {
+	state := stored(t, report.Node{})
+	state.Status.Node.Version = 5
+	wantReport(t, report.Decode(state), report.Node{PredatesSecondChance: true})
+}

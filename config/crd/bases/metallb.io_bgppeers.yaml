@@ -565,8 +565,9 @@ spec:
               enableGracefulRestart:
                 description: |-
                   EnableGracefulRestart makes the router keep the routes while the speaker on the node restarts (RFC 4724), if the router
-                  supports graceful restart. Without it, an update of the speakers breaks open connections. You can add the field to an existing
-                  BGPPeer, or remove it. To replace an explicit false by true, first remove the field. Default: false.
+                  supports graceful restart. Without it, an update of the speakers interrupts the routes, and only TCP connections with a second
+                  chance survive that. You can add the field to an existing BGPPeer, or remove it.
+                  To replace an explicit false by true, first remove the field. Default: false.
                 type: boolean
                 x-kubernetes-validations:
                 - message: 'enableGracefulRestart is immutable: remove the field,

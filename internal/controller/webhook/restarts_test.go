@@ -10,7 +10,7 @@ import (
 func TestWarningsAboutRestarts(t *testing.T) {
 	const (
 		restarts = " restarts the established sessions of BGPPeer tor in turns, within 10s: "
-		breaks   = "open connections may break, because enableGracefulRestart is off"
+		breaks   = "open connections without a second chance may break, because enableGracefulRestart is off"
 		password = "; a restarted session stays down until the router has the same password"
 		graceful = "enableGracefulRestart: true, "
 	)
@@ -20,11 +20,11 @@ func TestWarningsAboutRestarts(t *testing.T) {
 		{"holdTime: 30s", "holdTime: 30s, keepaliveTime: 5s, connectTime: 1s, passive: true", ""},
 		{"", "holdTime: 90s, gracefulRestartTime: 10s", ""},
 		{"", "nodeSelectors: [{matchLabels: {rack: a}}]", ""},
-		{"", graceful, "the change of enableGracefulRestart" + restarts + "open connections may break this time"},
+		{"", graceful, "the change of enableGracefulRestart" + restarts + "open connections without a second chance may break this time"},
 		{graceful, "", "the change of enableGracefulRestart" + restarts + breaks},
 		{graceful, graceful + "holdTime: 30s", "the change of holdTime" + restarts + "a router with graceful restart keeps the routes"},
-		{graceful, graceful + "peerPort: 1179", "the change of peerPort" + restarts + "open connections may break this time"},
-		{graceful + "password: a", graceful + "password: b", "the change of password" + restarts + "open connections may break this time" + password},
+		{graceful, graceful + "peerPort: 1179", "the change of peerPort" + restarts + "open connections without a second chance may break this time"},
+		{graceful + "password: a", graceful + "password: b", "the change of password" + restarts + "open connections without a second chance may break this time" + password},
 		{"password: a", "password: b", "the change of password" + restarts + breaks + password},
 		{"passwordSecret: {name: a}", "passwordSecret: {name: a}", ""},
 		{"passwordSecret: {name: a}", "passwordSecret: {name: b}", "if the password differs, the change" + restarts + breaks + password},

@@ -60,7 +60,7 @@ type Reader struct {
 // New returns a Reader that has read nothing yet. The parameters "herald" and "user" are the
 // namespaces of Herald and of the user.
 func New(c client.WithWatch, herald, user string) *Reader {
-	return &Reader{WithWatch: c, User: user, Cluster: diagnosis.Cluster{Namespace: herald}}
+	return &Reader{WithWatch: c, User: user, Cluster: diagnosis.Cluster{Namespace: herald, ReadAt: time.Now()}}
 }
 
 // List reads a list. If the user may not read the kind, or its CRD is missing, List leaves the list

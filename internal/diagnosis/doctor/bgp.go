@@ -31,13 +31,13 @@ func checkOtherSpeakers(d *diagnosis.Diagnosis) Check {
 }
 
 // updateHints returns a hint if routers lose the routes of a node while its speaker restarts.
-func updateHints(d *diagnosis.Diagnosis) []diagnosis.Problem {
+func updateHints(d *diagnosis.Diagnosis, effect string) []diagnosis.Problem {
 	peers := usedPeers(d, func(p lb.Peer) bool { return !p.GracefulRestart })
 	if len(peers) == 0 {
 		return nil
 	}
 	return []diagnosis.Problem{{
-		Message: "an update of the speakers breaks open connections over BGP, because enableGracefulRestart is off in BGPPeer " + lb.JoinNames(peers),
+		Message: effect + ", because enableGracefulRestart is off in BGPPeer " + lb.JoinNames(peers),
 		Remedy:  `Add "enableGracefulRestart: true" at a quiet time: that restarts the sessions once. See "Graceful restart" in the documentation of BGP.`,
 	}}
 }
@@ -64,7 +64,7 @@ func holdTimeHints(d *diagnosis.Diagnosis) []diagnosis.Problem {
 }
 
 // restartHints returns a hint if a BGPPeer asks for graceful restart in vain.
-func restartHints(d *diagnosis.Diagnosis) []diagnosis.Problem {
+func restartHints(d *diagnosis.Diagnosis, effect string) []diagnosis.Problem {
 	lacksRestart := func(n v1beta1.BGPNegotiated) bool { return !n.RouterOffersGracefulRestart }
 	peers := usedPeers(d, func(p lb.Peer) bool {
 		return p.GracefulRestart && slices.ContainsFunc(negotiatedWith(d, p), lacksRestart)
@@ -73,9 +73,8 @@ func restartHints(d *diagnosis.Diagnosis) []diagnosis.Problem {
 		return nil
 	}
 	return []diagnosis.Problem{{
-		Message: "an update of the speakers breaks open connections over BGP, " +
-			"because the router offers no graceful restart to BGPPeer " + lb.JoinNames(peers),
-		Remedy: "Turn on graceful restart on the router, and reset the sessions. Its helper mode is enough.",
+		Message: effect + ", because the router offers no graceful restart to BGPPeer " + lb.JoinNames(peers),
+		Remedy:  "Turn on graceful restart on the router, and reset the sessions. Its helper mode is enough.",
 	}}
 }
 

@@ -17,6 +17,8 @@ type exam struct {
 	rivals []diagnosis.Problem
 	// versions are the hints at an update that is under way.
 	versions []diagnosis.Problem
+	// survival says for the pools whether open connections survive a move.
+	survival []poolSurvival
 }
 
 func newExam(d *diagnosis.Diagnosis, s Surroundings) exam {
@@ -24,6 +26,7 @@ func newExam(d *diagnosis.Diagnosis, s Surroundings) exam {
 		d: d, s: s, problems: d.Problems(), notes: d.Notes(),
 		rivals:   otherProgramHints(d.Namespace, s.Pods, s.CiliumConfiguration),
 		versions: mixedVersions(d.Cluster),
+		survival: survivalOfPools(d),
 	}
 }
 
@@ -43,6 +46,7 @@ func (e exam) checks() []Check {
 		checkSign(d, podNetworkSign, e.problems.Nodes),
 		checkSign(d, apiSign, e.problems.Nodes),
 		checkStrictARP(d),
+		checkSurvival(e.survival),
 		e.checkConfiguration("Configuration objects are valid", e.problems.Configuration),
 		needs(d, checkOverlaps(d), "IPAddressPool", "Node"),
 		checkWebhook(d.Cluster, s),
@@ -73,6 +77,7 @@ func (e exam) risks() []diagnosis.Risk {
 // hints returns all hints, in the order in which users see them.
 func (e exam) hints(risks []diagnosis.Risk) []diagnosis.Problem {
 	d, s := e.d, e.s
+	effect := effectOfUpdate(d, e.survival)
 	return slices.Concat(
 		e.notes.Pools,
 		diagnosis.NotesOf(risks),
@@ -83,9 +88,10 @@ func (e exam) hints(risks []diagnosis.Risk) []diagnosis.Problem {
 		firewallHints(d, s.Addresses),
 		e.notes.Replies,
 		e.notes.Filter,
-		updateHints(d),
+		survivalHints(e.survival),
+		updateHints(d, effect),
 		holdTimeHints(d),
-		restartHints(d),
+		restartHints(d, effect),
 		priorityHints(d),
 	)
 }

@@ -45,6 +45,8 @@ type Prediction struct {
 	Sessions []SessionChange `json:"sessions,omitempty"`
 	// Restarts are the sessions that need a new connection. They do not count as Lost.
 	Restarts []config.Restart `json:"restarts,omitempty"`
+	// Connections covers the Services whose clients get other nodes. It does not count as Lost.
+	Connections []Connections `json:"openConnections,omitempty"`
 	// Uncertain counts the addresses whose future owner cannot be predicted, because the current
 	// owner is not the node that the election would choose.
 	Uncertain int `json:"uncertain,omitempty"`
@@ -117,6 +119,7 @@ func Predict(before, after diagnosis.Cluster) Prediction {
 	p.Warnings = slices.DeleteFunc(slices.Concat(shortfalls(allocator, then.Services), fullPools(allocator, then)), known.Has)
 	p.Warnings = append(p.Warnings, stillPending(now, then)...)
 	p.Restarts = restarts(now, then)
+	p.Connections = connections(now, then, p.Restarts)
 	for _, r := range p.Restarts {
 		p.Warnings = append(p.Warnings, r.String())
 	}
@@ -321,7 +324,7 @@ func (p *Prediction) Summarize() {
 	case lost > 0:
 		p.Verdict = fmt.Sprintf("This change disrupts %s.", diagnosis.Count(lost, "Service", "Services"))
 	case !affectsServices && len(p.Restarts) > 0:
-		p.Verdict = describeRestarts(p.Restarts)
+		p.Verdict = describeRestarts(p.Restarts, p.Connections)
 		return
 	case !affectsServices:
 		p.Verdict = "This change affects no Service."
@@ -333,6 +336,6 @@ func (p *Prediction) Summarize() {
 		p.Verdict = "No Service loses an address."
 	}
 	if len(p.Restarts) > 0 {
-		p.Verdict += " " + describeRestarts(p.Restarts)
+		p.Verdict += " " + describeRestarts(p.Restarts, p.Connections)
 	}
 }

@@ -39,7 +39,12 @@ func withChangedPasswords(d *diagnosis.Diagnosis) []lb.Peer {
 }
 
 // describeRestarts returns the part of a verdict that is about restarts.
-func describeRestarts(all []config.Restart) string {
+func describeRestarts(all []config.Restart, connections []Connections) string {
+	canBreak := func(c Connections) bool { return !c.Survive }
+	withoutRoutes := "Open connections may break."
+	if len(connections) > 0 && !slices.ContainsFunc(connections, canBreak) {
+		withoutRoutes = "Routers drop their routes meanwhile."
+	}
 	var nodes []lb.NodeName
 	verb := "may restart"
 	effect := "Routers with graceful restart keep the routes."
@@ -49,7 +54,7 @@ func describeRestarts(all []config.Restart) string {
 			verb = "restarts"
 		}
 		if r.MayBreakConnections {
-			effect = "Open connections may break."
+			effect = withoutRoutes
 		}
 	}
 	return fmt.Sprintf("This change %s BGP sessions on %s. %s", verb, diagnosis.Count(len(lb.SortedSet(nodes)), "node", "nodes"), effect)

@@ -37,6 +37,9 @@ func whyPage(s *state, e diagnosis.Explanation) string {
 	if e.Endpoints != nil {
 		d.endpoints(*e.Endpoints)
 	}
+	if c := e.Connections; c != nil {
+		d.add("<h2>Open connections</h2>\n<p>%v. %v</p>\n", c.Message, c.Remedy)
+	}
 	if len(e.Events) > 0 {
 		d.add("<h2>Last events</h2>\n<ol>\n")
 		for _, event := range e.Events {

@@ -1,0 +1,73 @@
+package doctor
+
+import (
+	"slices"
+
+	"github.com/herald-lb/herald/internal/diagnosis"
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// poolSurvival is the answer that some pools have in common.
+type poolSurvival struct {
+	diagnosis.Survival
+	pools []lb.PoolName
+}
+
+// survivalOfPools leaves out the pools whose addresses do not move.
+func survivalOfPools(d *diagnosis.Diagnosis) (out []poolSurvival) {
+	survivals := d.Survivals()
+	if survivals == nil {
+		return nil
+	}
+	for _, pool := range d.View.Config.Pools {
+		answer := survivals.OfPool(pool)
+		i := slices.IndexFunc(out, func(s poolSurvival) bool { return s.Survival == answer })
+		switch {
+		case i >= 0:
+			out[i].pools = append(out[i].pools, pool.Name)
+		case answer.Reason != diagnosis.NoOtherNode:
+			out = append(out, poolSurvival{answer, []lb.PoolName{pool.Name}})
+		}
+	}
+	return out
+}
+
+// checkSurvival never finds a problem, because all else works without the second chance.
+func checkSurvival(all []poolSurvival) Check {
+	if len(all) == 0 {
+		return Check{}
+	}
+	check := Check{Name: "Open TCP connections survive a move"}
+	if len(survivalHints(all)) > 0 {
+		check.Skipped = "not confirmed: see the hints"
+	}
+	return check
+}
+
+func survivalHints(all []poolSurvival) (out []diagnosis.Problem) {
+	for _, s := range all {
+		if !s.Survive {
+			message := "IPAddressPool " + lb.JoinNames(s.pools) + ": " + s.Message
+			out = append(out, diagnosis.Problem{Message: message, Reason: s.Reason, Remedy: s.Remedy})
+		}
+	}
+	return out
+}
+
+// effectOfUpdate says what an update of the speakers does to clients without graceful restart.
+func effectOfUpdate(d *diagnosis.Diagnosis, all []poolSurvival) string {
+	const breaks = "an update of the speakers breaks open connections over BGP"
+	var surviving []lb.PoolName
+	for _, s := range all {
+		if s.Survive {
+			surviving = append(surviving, s.pools...)
+		}
+	}
+	for _, pool := range d.View.Config.Pools {
+		_, overBGP := diagnosis.AdvertisementsOf(pool.Name, d.View.Config)
+		if len(overBGP) > 0 && pool.Nodes == nil && !slices.Contains(surviving, pool.Name) {
+			return breaks
+		}
+	}
+	return "an update of the speakers interrupts their routes (TCP connections stay, UDP flows move)"
+}

@@ -1,0 +1,184 @@
+package diagnosis
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// provingTime is how long a new speaker and the others may need to prove and report their hops.
+const provingTime = 30 * time.Second
+
+// judgeRing says whether each of some nodes can pass segments for an address to all the others. It
+// blames the network only if nothing else explains a missing hop.
+func (d *Diagnosis) judgeRing(pool lb.PoolName, a netip.Addr, in entries) Survival {
+	nodes := slices.Sorted(maps.Keys(in))
+	if len(nodes) < 2 {
+		return staysPut
+	}
+	if answer := d.judgeSpeakers(pool, nodes); !answer.Survive {
+		return answer
+	}
+	serving, members := d.countBySubnet(nodes), d.countBySubnet(d.View.Config.AdvertisingNodes(pool))
+	out := survives
+	for _, node := range nodes {
+		for _, subnets := range d.entrySubnets(node, in[node], a) {
+			subnets = slices.DeleteFunc(subnets, func(p netip.Prefix) bool { return serving[p] < len(nodes) })
+			if len(subnets) == 0 {
+				const format = "%s do not get their clients in one %s subnet"
+				return CanBreak(severalSubnets, fmt.Sprintf(format, lb.JoinNames(nodes), lb.FamilyOf(a)),
+					"Select nodes that have an address in one subnet in the advertisements of the pool.")
+			}
+			if count := members[subnets[0]]; count > lb.MaxRingNodes {
+				return CanBreak(tooManyNodes, fmt.Sprintf("the advertisements select %d nodes in %s", count, subnets[0]),
+					fmt.Sprintf("Select at most %d nodes, with nodeSelectors.", lb.MaxRingNodes))
+			}
+			out = out.worse(d.judgeHops(node, subnets, nodes))
+		}
+	}
+	return out
+}
+
+// judgeSpeakers looks only at the states that the speakers report.
+func (d *Diagnosis) judgeSpeakers(pool lb.PoolName, nodes []lb.NodeName) Survival {
+	stateOf := func(node lb.NodeName) lb.FilterState {
+		r := d.States[node]
+		isMetalLB := r.Started.IsZero() && r.Links == nil
+		switch {
+		case r.SecondChance == nil && (r.PredatesSecondChance || isMetalLB):
+			return olderSpeaker
+		case r.SecondChance == nil || r.Links == nil:
+			return notReportedYet
+		case slices.Contains(r.SecondChance.OmittedPools, pool):
+			return poolOmitted
+		}
+		return r.SecondChance.State
+	}
+	out := survives
+	for _, group := range groupBy(nodes, stateOf) {
+		names := lb.JoinNames(group)
+		switch state := stateOf(group[0]); state {
+		case lb.FilterWorking:
+		case notReportedYet:
+			out = out.worse(NotKnownYet("there is no report yet from "+names,
+				"Ask again in a minute. If this stays, apply the CRDs of the installed version."))
+		default:
+			cause, remedy := explainSecondChance(state)
+			if r := d.States[group[0]].SecondChance; r != nil && r.Message != "" {
+				cause += " (" + r.Message + ")"
+			}
+			out = out.worse(CanBreak(string(state), "on "+names+", "+cause, remedy))
+		}
+	}
+	return out
+}
+
+func explainSecondChance(state lb.FilterState) (cause, remedy string) {
+	switch state {
+	case olderSpeaker:
+		return "the speaker is too old for the second chance", "Update the speakers and the CRDs."
+	case poolOmitted:
+		return "the filter has no room for the pool", "Use fewer pools or ranges."
+	case lb.SecondChanceOff:
+		return "the second chance is turned off",
+			"Set the chart value speaker.secondChance.enabled=true, or remove --second-chance=false."
+	case lb.SecondChanceNoGossip:
+		return "gossip is off", "Set the chart value speaker.memberlist.enabled=true."
+	case lb.FilterLeftOut:
+		_, remedy = explainFilter(state)
+		return "the filter is not installed", remedy
+	case lb.FilterNotRunning:
+		_, remedy = explainFilter(state)
+		return "the filter does not answer", remedy
+	case lb.FilterRefused:
+		return "the kernel refuses the rules",
+			"Load the kernel modules nft_dup_ipv4, nft_dup_ipv6, nft_fib_ipv4 and nft_fib_ipv6. " +
+				"The kernel of Talos lacks nft_dup."
+	case lb.FilterNoEffect:
+		return "the proxy is not supported", "Use kube-proxy in nftables or iptables mode."
+	}
+	return explainFilter(state)
+}
+
+// judgeHops says whether a node has proven its hops to all other nodes on one link.
+func (d *Diagnosis) judgeHops(from lb.NodeName, subnets []netip.Prefix, nodes []lb.NodeName) Survival {
+	proven := []lb.NodeName{from}
+	for _, hops := range d.States[from].SecondChance.Hops {
+		if slices.Contains(subnets, hops.Subnet) {
+			proven = append(proven, hops.Nodes...)
+		}
+	}
+	out := survives
+	for _, to := range nodes {
+		switch {
+		case slices.Contains(proven, to):
+		case d.isUnsettled(from, nodes) || d.isUnsettled(to, nodes):
+			cause := fmt.Sprintf("%s or %s has just started, or was silent", min(from, to), max(from, to))
+			out = out.worse(NotKnownYet(cause, "Ask again in a minute."))
+		default:
+			return CanBreak(HopsNotProven, fmt.Sprintf("%s gets no answer to its probes from %s in %s", from, to, subnets[0]),
+				"The nodes pass segments with the client's source address. Check for a switch that filters source "+
+					"addresses, a firewall on the nodes, and net.netfilter.nf_conntrack_tcp_loose=0.")
+		}
+	}
+	return out
+}
+
+// isUnsettled reports whether a node has just started its speaker, or some witness has missed it.
+func (d *Diagnosis) isUnsettled(node lb.NodeName, witnesses []lb.NodeName) bool {
+	started := d.States[node].Started
+	if !started.IsZero() && d.ReadAt.Sub(started).Abs() < provingTime {
+		return true
+	}
+	return slices.ContainsFunc(witnesses, func(witness lb.NodeName) bool {
+		return slices.ContainsFunc(d.States[witness].Silences, func(s lb.Silence) bool { return s.Node == node })
+	})
+}
+
+// entrySubnets returns, for each link, its subnets in the IP family of an address. If the links are
+// unknown, it assumes those of the default route. Without one, any subnet of the node will do.
+func (d *Diagnosis) entrySubnets(node lb.NodeName, links []string, a netip.Addr) [][]netip.Prefix {
+	if len(links) == 0 {
+		links = d.defaultLinks(node, a)
+	}
+	links = lb.SortedSet(links)
+	out := make([][]netip.Prefix, max(1, len(links)))
+	for _, n := range d.subnetsOf(node) {
+		i, isEntry := slices.BinarySearch(links, n.Link)
+		if n.HasFamily(a) && (isEntry || len(links) == 0) {
+			out[i] = append(out[i], n.Addr)
+		}
+	}
+	return out
+}
+
+// countBySubnet returns how many of these nodes each subnet has.
+func (d *Diagnosis) countBySubnet(nodes []lb.NodeName) map[netip.Prefix]int {
+	counts := map[netip.Prefix]int{}
+	for _, node := range nodes {
+		counted := map[netip.Prefix]bool{}
+		for _, n := range d.subnetsOf(node) {
+			if !counted[n.Addr] {
+				counts[n.Addr]++
+			}
+			counted[n.Addr] = true
+		}
+	}
+	return counts
+}
+
+// subnetsOf returns the networks in which a node has an address, without the host bits.
+func (d *Diagnosis) subnetsOf(node lb.NodeName) (out []lb.Network) {
+	if links := d.States[node].Links; links != nil {
+		for _, n := range links.Networks {
+			if n.Addr.Bits() > 0 {
+				out = append(out, n.Masked())
+			}
+		}
+	}
+	return out
+}
