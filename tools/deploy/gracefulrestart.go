@@ -36,6 +36,6 @@ func gracefulRestartWarning(peers []unstructured.Unstructured) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("Warning: an update of the speakers breaks open connections over BGP, because enableGracefulRestart is off in BGPPeer %s.\n"+
+	return fmt.Sprintf("Warning: an update of the speakers interrupts their BGP routes, because enableGracefulRestart is off in BGPPeer %s.\n"+
 		"To turn it on first, press Ctrl-C, and see %sconcepts/bgp.md#graceful-restart.", strings.Join(names, ", "), docs)
 }
