@@ -238,6 +238,12 @@ func Uncordon(ctx context.Context, l *lab.Lab, node lab.Host) error {
 // SetBGPDrainTime restarts the speakers with the flag --bgp-drain-time. The returned function
 // restores the previous flags.
 func SetBGPDrainTime(ctx context.Context, l *lab.Lab, drainTime time.Duration) (restore func(context.Context) error, err error) {
+	return AddSpeakerFlag(ctx, l, fmt.Sprint("--bgp-drain-time=", drainTime))
+}
+
+// AddSpeakerFlag restarts the speakers with one more flag. The returned function removes the flag
+// that was added last.
+func AddSpeakerFlag(ctx context.Context, l *lab.Lab, flag string) (restore func(context.Context) error, err error) {
 	patch := func(ctx context.Context, operation string) error {
 		change := `[{"path": "/spec/template/spec/containers/0/args/0", ` + operation + `}]`
 		if _, err := l.Client().AppsV1().DaemonSets(Namespace).Patch(ctx, "speaker", types.JSONPatchType, []byte(change), metav1.PatchOptions{}); err != nil {
@@ -246,7 +252,7 @@ func SetBGPDrainTime(ctx context.Context, l *lab.Lab, drainTime time.Duration) (
 		return AwaitReady(ctx, l)
 	}
 	restore = func(ctx context.Context) error { return patch(ctx, `"op": "remove"`) }
-	return restore, patch(ctx, fmt.Sprintf(`"op": "add", "value": "--bgp-drain-time=%s"`, drainTime))
+	return restore, patch(ctx, fmt.Sprintf(`"op": "add", "value": %q`, flag))
 }
 
 // IsReady reports whether the condition Ready of a pod is true.

@@ -103,15 +103,13 @@ func entryNodes(attempts []probe.Attempt, since time.Time) (entries []lab.Host) 
 }
 
 // checkNew stops the new connections. Those that began after the outage must have lost no packet.
-// One that the router has moved to another node counts as open, and may get a reset.
 func (c *farClients) checkNew(t *testing.T, outageEnd time.Time) {
 	t.Helper()
 	for address, p := range c.probes {
 		t.Logf("new connections to %s: %s", address, p.Stop())
 		var failed []probe.Attempt
 		for _, a := range p.Attempts() {
-			moved := a.Reset() && routeChangedDuring(a, address, c.routes)
-			if a.Err != nil && a.Start.After(outageEnd) && !moved {
+			if a.Err != nil && a.Start.After(outageEnd) {
 				failed = append(failed, a)
 			}
 		}

@@ -29,7 +29,7 @@ func TestNodesTakeTurnsAfterAnEdit(t *testing.T) {
 		peerWithAllNodes(ctx, t, r, name)
 		awaitKernel(ctx, t, r.Host(), address, cluster.NodeNames())
 		edited := externalPeer(name, lab.AddressesOf(r.Host()).V4, "dualStackAddressFamily: true", "holdTime: 30s")
-		awaitOutput(ctx, t, edited, "This change restarts BGP sessions on 3 nodes. Open connections may break.", herald.Plugin(root), "plan", "-f", "-")
+		awaitOutput(ctx, t, edited, "This change restarts BGP sessions on 3 nodes. Routers drop their routes meanwhile.", herald.Plugin(root), "plan", "-f", "-")
 		awaitOutput(ctx, t, edited, "Warning: the change of holdTime restarts the established sessions", "kubectl", "apply", "--dry-run=server", "-f", "-")
 
 		holdTime := 30 * time.Second
@@ -58,6 +58,7 @@ func TestNodesTakeTurnsAfterAnEdit(t *testing.T) {
 // breaks a connection.
 func TestEditsWithGracefulRestart(t *testing.T) {
 	ctx := testContext(t)
+	turnOffSecondChance(ctx, t)
 	create(ctx, t, bgpAdvertisement("graceful-edits"))
 	address := service(ctx, t, "graceful-edits")[0]
 	forEachRouter(t, func(ctx context.Context, t *testing.T, r bgpRouter, name string) {

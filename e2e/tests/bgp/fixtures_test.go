@@ -226,6 +226,14 @@ spec:
 	return remove
 }
 
+// turnOffSecondChance lets a test see what a router and its sessions achieve by themselves. With
+// the second chance, connections survive in any case.
+func turnOffSecondChance(ctx context.Context, t *testing.T) {
+	t.Helper()
+	restore := must.Get(herald.AddSpeakerFlag(ctx, cluster, "--second-chance=false"))(t)
+	t.Cleanup(func() { must.Succeed(t, restore(context.Background())) })
+}
+
 func withLabel(key, value string) func(*corev1.Service) {
 	return func(svc *corev1.Service) { svc.Labels = map[string]string{key: value} }
 }

@@ -11,14 +11,33 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/herald-lb/herald/e2e/internal/herald"
 	"github.com/herald-lb/herald/e2e/internal/must"
 	"github.com/herald-lb/herald/e2e/lab"
 )
+
+// The router sends "packet too big" to any node, which passes it to the node of the connection.
+func TestNoLargeAnswerHangsWithTheSecondChance(t *testing.T) {
+	ctx := testContext(t)
+	peerWithAllNodes(ctx, t, frr, "large")
+	create(ctx, t, bgpAdvertisement("large"))
+	addresses := append(service(ctx, t, "large"), service(ctx, t, "large-local", local)...)
+	for _, address := range addresses {
+		awaitKernel(ctx, t, lab.Router, address, cluster.NodeNames())
+		awaitAnswers(ctx, t, lab.Far, address, 3)
+	}
+	must.Succeed(t, herald.AwaitRing(ctx, cluster, cluster.NodeNames()...))
+	clients := addTunnel(ctx, t)
+	for _, address := range addresses {
+		clients.check(ctx, t, address, "/large", false)
+	}
+}
 
 // TestSmallerMTU reproduces "Large answers hang" on the page "Pitfalls", and runs the remedies for
 // the router.
 func TestSmallerMTU(t *testing.T) {
 	ctx := testContext(t)
+	turnOffSecondChance(ctx, t)
 	remedies := commandsOfPitfall(t, "Large answers hang", 2)
 	peerWithAllNodes(ctx, t, frr, "mtu")
 	create(ctx, t, bgpAdvertisement("mtu"))

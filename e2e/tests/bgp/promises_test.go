@@ -55,27 +55,27 @@ var promises = []promise{
 	{
 		situation: "a power cut, with BFD", bfd: true, happen: (*scene).cutPower,
 		before: allNodes, after: otherNodes,
-		within: 500 * time.Millisecond, outage: true, open: thoseOfTheVictimAreReset,
+		within: 500 * time.Millisecond, outage: true, open: onlyThoseOfTheVictimAreReset,
 	},
 	{
 		situation: "a power cut, without BFD", happen: (*scene).cutPower,
 		before: allNodes, after: otherNodes,
-		within: shortHoldTime, outage: true, open: thoseOfTheVictimAreReset,
+		within: shortHoldTime, outage: true, open: onlyThoseOfTheVictimAreReset,
 	},
 	{
 		situation: "an unfit node", happen: (*scene).failPodNetwork,
 		before: allNodes, after: otherNodes,
-		within: 10 * time.Second, outage: true, open: thoseOfTheVictimAreReset,
+		within: 10 * time.Second, outage: true, open: onlyThoseOfTheVictimAreReset,
 	},
 	{
 		situation: "a drain", happen: (*scene).drain,
 		before: allNodes, after: otherNodes,
-		within: 5 * time.Second, open: thoseOfTheVictimAreReset,
+		within: 5 * time.Second, open: allStay,
 	},
 	{
 		situation: "a node's return", prepare: func(s *scene) { s.cutPower() }, happen: (*scene).boot,
 		before: otherNodes, after: allNodes,
-		within: 10 * time.Second, open: someAreReset,
+		within: 10 * time.Second, open: allStay,
 	},
 	{
 		situation: "an update of the speakers", happen: (*scene).updateSpeakers,
@@ -90,7 +90,7 @@ var promises = []promise{
 	{
 		situation: "a restart of the router", happen: (*scene).restartRouter,
 		before: allNodes, after: allNodes,
-		within: 16 * time.Second, outage: true, open: allStayOrAreReset,
+		within: 16 * time.Second, outage: true, open: allStay,
 	},
 }
 
@@ -173,24 +173,16 @@ func allStay(open patient.Connections) error {
 	return checkEqual("number of those that broke", len(open.Ended()), 0)
 }
 
-func allStayOrAreReset(open patient.Connections) error {
-	reset := open.Where(patient.Connection.Reset)
-	return checkEqual("number of resets", len(reset), len(open.Ended()))
-}
-
-func someAreReset(open patient.Connections) error {
-	if len(open.Ended()) == 0 {
-		return errors.New("none broke")
-	}
-	return allStayOrAreReset(open)
-}
-
-func thoseOfTheVictimAreReset(open patient.Connections) error {
+func onlyThoseOfTheVictimAreReset(open patient.Connections) error {
 	through := open.Where(func(c patient.Connection) bool { return c.Through(victim) })
-	if len(through.Ended()) < len(through) {
-		return fmt.Errorf("some through %s still work", victim)
+	if len(through) == 0 {
+		return fmt.Errorf("none goes through %s", victim)
 	}
-	return someAreReset(open)
+	resets := through.Where(patient.Connection.Reset)
+	return errors.Join(
+		checkEqual("number of resets among those of the victim", len(resets), len(through)),
+		checkEqual("number of those that broke", len(open.Ended()), len(through)),
+	)
 }
 
 // The two ways to peer all nodes with one router.
@@ -222,6 +214,7 @@ func newScene(t *testing.T, layout string, bfd bool) *scene {
 	for _, address := range s.addresses {
 		awaitProxies(ctx, t, address)
 	}
+	must.Succeed(t, herald.AwaitRing(ctx, cluster, allNodes...))
 	return s
 }
 

@@ -23,6 +23,7 @@ import (
 // both traffic policies and IP families.
 func TestRelayPacketTooBig(t *testing.T) {
 	ctx := testContext(t)
+	turnOffSecondChance(ctx, t)
 	peerWithAllNodes(ctx, t, frr, "relay")
 	create(ctx, t, bgpAdvertisement("relay"))
 	withCluster, withLocal := service(ctx, t, "relay"), service(ctx, t, "relay-local", local)

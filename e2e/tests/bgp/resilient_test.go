@@ -20,6 +20,7 @@ import (
 // drain time. A withdrawal breaks only the connections through node1.
 func TestConnectionsStayOpenWithResilientHashing(t *testing.T) {
 	ctx := testContext(t)
+	turnOffSecondChance(ctx, t)
 	restore, err := herald.SetBGPDrainTime(ctx, cluster, time.Hour)
 	must.Succeed(t, err)
 	t.Cleanup(func() { must.Succeed(t, restore(context.Background())) })

@@ -22,9 +22,7 @@ import (
 
 	"github.com/herald-lb/herald/e2e/internal/herald"
 	"github.com/herald-lb/herald/e2e/internal/must"
-	"github.com/herald-lb/herald/e2e/internal/probe"
 	"github.com/herald-lb/herald/e2e/lab"
-	"github.com/herald-lb/herald/e2e/lab/router"
 )
 
 // ingressPods is the part that the Deployment and the DaemonSet share. The pods stop like those of
@@ -65,22 +63,29 @@ func TestTerminatingPods(t *testing.T) {
 		times     int
 		option    string // of the BGPAdvertisement
 		resilient bool
+		passing   bool // the second chance is on
 		want      func(damage) bool
 	}{
-		{"no new connection fails in a rolling update", deployment, restart, 3, "", false, damage.noneFailed},
-		{"new connections fail if routers use terminating pods", deployment, restart, 3, use, false, damage.someFailed},
-		{"resilient hashing keeps open connections", deployment, restart, 1, "", true, damage.noneBroken},
-		{"no new connection fails when scaling down", deployment, scaleDown, 1, "", false, damage.noneFailed},
-		{"open connections stay if routers use terminating pods", deployment, scaleDown, 1, use, false, damage.noneBroken},
-		{"no new connection fails with a DaemonSet and weights", daemonSet, restart, 1, "weighted: endpoints", false, damage.noneFailed},
+		{"no connection fails in a rolling update", deployment, restart, 3, "", false, true, damage.none},
+		{"new connections fail if routers use terminating pods", deployment, restart, 3, use, false, true, damage.someFailed},
+		{"resilient hashing keeps open connections", deployment, restart, 1, "", true, false, damage.noneBroken},
+		{"no connection fails when scaling down", deployment, scaleDown, 1, "", false, true, damage.none},
+		{"open connections stay if routers use terminating pods", deployment, scaleDown, 1, use, false, false, damage.noneBroken},
+		{"no connection fails with a DaemonSet and weights", daemonSet, restart, 1, "weighted: endpoints", false, true, damage.none},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			ctx := testContext(t)
+			if !c.passing {
+				turnOffSecondChance(ctx, t)
+			}
 			peerWithAllNodes(ctx, t, frr, "frr")
 			create(ctx, t, bgpAdvertisement("ingress", c.option))
 			c.workload.start(ctx, t)
 			addresses := service(ctx, t, "ingress", local, forIngress)
 			awaitIngress(ctx, t, addresses)
+			if c.passing {
+				must.Succeed(t, herald.AwaitRing(ctx, cluster, cluster.NodeNames()...))
+			}
 			if c.resilient {
 				groups, err := frr.StartResilient(ctx, addresses, true)
 				must.Succeed(t, err)
@@ -168,22 +173,19 @@ type damage struct {
 	// out or lost a packet.
 	attempts int
 	failures []error
-	// rerouted counts the new connections that were reset while the router changed their route.
-	// With plain ECMP, the end of such a handshake goes to a node that has not seen its start.
-	rerouted int
 	// open are the connections that were open before the change. broken counts those that broke
 	// while their pod still answered.
 	open, broken int
 }
 
-func (d damage) noneFailed() bool { return len(d.failures) == 0 }
+func (d damage) none() bool       { return len(d.failures) == 0 && d.broken == 0 }
 func (d damage) someFailed() bool { return len(d.failures) > 0 }
 func (d damage) noneBroken() bool { return d.broken == 0 }
 
 func (d damage) String() string {
-	return fmt.Sprintf("%d of %d new connections failed, %d were rerouted in their handshake, "+
+	return fmt.Sprintf("%d of %d new connections failed, "+
 		"and %d of %d open connections broke before their pod exited; first errors: %v",
-		len(d.failures), d.attempts, d.rerouted, d.broken, d.open, d.failures[:min(3, len(d.failures))])
+		len(d.failures), d.attempts, d.broken, d.open, d.failures[:min(3, len(d.failures))])
 }
 
 // measure adds the damage that a change causes.
@@ -191,9 +193,6 @@ func (d *damage) measure(ctx context.Context, t *testing.T, addresses []netip.Ad
 	t.Helper()
 	open := holdConnections(ctx, t, addresses)
 	defer open.stop()
-	routes, err := router.WatchKernelRoutes(cluster, lab.Router)
-	must.Succeed(t, err)
-	defer routes.Stop()
 	clients, err := herald.StartSlowClients(ctx, cluster, lab.Far, addresses)
 	must.Succeed(t, err)
 	defer clients.Stop()
@@ -203,30 +202,16 @@ func (d *damage) measure(ctx context.Context, t *testing.T, addresses []netip.Ad
 
 	clients.Stop()
 	for i, client := range clients {
-		afterReset := false // a series of resets has another cause
 		for _, attempt := range client.Attempts() {
 			d.attempts++
-			switch {
-			case attempt.Reset() && !afterReset && routeChangedDuring(attempt, addresses[i], routes):
-				d.rerouted++
-			case attempt.Err != nil:
+			if attempt.Err != nil {
 				d.failures = append(d.failures, fmt.Errorf("%s to %s: %w", attempt.Start.Format(time.StampMilli), addresses[i], attempt.Err))
 			}
-			afterReset = attempt.Reset()
 		}
 	}
 	open.stop()
 	d.open += open.opened
 	d.broken += int(open.broken.Load())
-}
-
-func routeChangedDuring(a probe.Attempt, to netip.Addr, routes *router.KernelRouteWatch) bool {
-	// An event has the time at which the test read it.
-	const readDelay = 100 * time.Millisecond
-	end := a.Start.Add(a.Took + readDelay)
-	return slices.ContainsFunc(routes.Events(), func(e router.KernelRouteEvent) bool {
-		return e.Prefix.Contains(to) && e.At.After(a.Start) && e.At.Before(end)
-	})
 }
 
 // heldConnections are open connections, each with a request every 200 ms.

@@ -4,6 +4,8 @@ package bgp
 
 import (
 	"context"
+	"errors"
+	"net/netip"
 	"strings"
 	"testing"
 
@@ -12,9 +14,37 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// An update of the speakers breaks connections exactly if "kubectl herald doctor" has said so.
+// The nodes withdraw their routes in turn, and the others pass their segments on.
+func TestAnUpdateWithoutGracefulRestartBreaksNothing(t *testing.T) {
+	ctx := testContext(t)
+	create(ctx, t, bgpAdvertisement("passing"))
+	address := service(ctx, t, "passing")[0]
+	peerWithAllNodes(ctx, t, frr, "frr", "enableGracefulRestart: false")
+	peerWithAllNodes(ctx, t, bird, "bird", "enableGracefulRestart: false")
+	must.Succeed(t, herald.AwaitRing(ctx, cluster, cluster.NodeNames()...))
+	open := []*herald.Connections{openThrough(ctx, t, frr, address), openThrough(ctx, t, bird, address)}
+	restartSpeakers(ctx, t, address)
+	for _, connections := range open {
+		must.Succeed(t, errors.Join(connections.Broken()...))
+	}
+}
+
+// restartSpeakers waits until both routers have fresh routes to an address again.
+func restartSpeakers(ctx context.Context, t *testing.T, address netip.Addr) {
+	t.Helper()
+	must.Get(run(ctx, "", "kubectl", "rollout", "restart", "daemonset/speaker"))(t)
+	must.Succeed(t, cluster.AwaitRollout(ctx, herald.Namespace, "daemonset/speaker"))
+	for _, r := range []bgpRouter{frr, bird} {
+		awaitAllSessions(ctx, t, r, established)
+		awaitRoutes(ctx, t, r, hostPrefix(address), nodeAddresses(), notStale)
+	}
+}
+
+// Without the second chance, an update of the speakers breaks connections exactly if "kubectl herald
+// doctor" has said so.
 func TestUpdateOfTheSpeakers(t *testing.T) {
 	ctx := testContext(t)
+	turnOffSecondChance(ctx, t)
 	create(ctx, t, bgpAdvertisement("update"))
 	address := service(ctx, t, "update")[0]
 	for option, breaks := range map[string]bool{"enableGracefulRestart: false": true, "enableGracefulRestart: true": false} {
@@ -28,12 +58,7 @@ func TestUpdateOfTheSpeakers(t *testing.T) {
 				t.Errorf("want a hint: %t\n%s", breaks, output)
 			}
 
-			must.Get(run(ctx, "", "kubectl", "rollout", "restart", "daemonset/speaker"))(t)
-			must.Succeed(t, cluster.AwaitRollout(ctx, herald.Namespace, "daemonset/speaker"))
-			for _, r := range []bgpRouter{frr, bird} {
-				awaitAllSessions(ctx, t, r, established)
-				awaitRoutes(ctx, t, r, hostPrefix(address), nodeAddresses(), notStale)
-			}
+			restartSpeakers(ctx, t, address)
 			for name, connections := range open {
 				broken := connections.Broken()
 				t.Logf("%d connections through %s broke", len(broken), name)

@@ -36,6 +36,7 @@ func TestUpgradeAndRollbackUnderTraffic(t *testing.T) {
 		t.Log(u.follow("upgrade.md", "Upgrade"))
 		u.wantBuiltImages(workstation.Images)
 		u.wantContainers("speaker filter")
+		must.Succeed(t, herald.AwaitRing(ctx, cluster, cluster.NodeNames()...)) // the rollback begins with it
 	})
 	if budgets := u.run("kubectl -n metallb-system get poddisruptionbudgets -o name"); budgets != "" {
 		t.Errorf("the upgrade has left %s, which can block a drain", budgets)

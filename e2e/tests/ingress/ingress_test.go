@@ -10,7 +10,6 @@ import (
 	"net/netip"
 	"path/filepath"
 	"slices"
-	"syscall"
 	"testing"
 	"time"
 
@@ -23,7 +22,6 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/ingress"
 	"github.com/herald-lb/herald/e2e/internal/must"
 	"github.com/herald-lb/herald/e2e/lab"
-	"github.com/herald-lb/herald/e2e/lab/router"
 )
 
 // noNode is the node of an address outside the cluster.
@@ -121,13 +119,12 @@ func checkMarks(ctx context.Context, node lab.Host) error {
 }
 
 // Herald marks the pods of the node, and Traefik drops them as backends. Their streams must go on.
-func TestAFalseAlarmBreaksNoStreamThroughOtherNodes(t *testing.T) {
+func TestAFalseAlarmBreaksNoStream(t *testing.T) {
 	ctx := begin(t)
 	must.Succeed(t, herald.Repeat(t.Logf, herald.FailoverStall, func() error {
 		startClients(ctx, t).Stop()
-		groups := hashResiliently(ctx, t)
-		defer func() { must.Succeed(t, groups.Stop(ctx)) }()
-		finish := openStreams(ctx, t, bystander)
+		must.Succeed(t, herald.AwaitRing(ctx, cluster, nodes...))
+		finish := openStreams(ctx, t)
 
 		// This lasts longer than the filter waits before it resets connections.
 		watching, cancel := context.WithTimeout(ctx, 15*time.Second)
@@ -144,23 +141,12 @@ func TestAFalseAlarmBreaksNoStreamThroughOtherNodes(t *testing.T) {
 	startClients(ctx, t).Stop() // the pods get requests again
 }
 
-// hashResiliently replaces plain ECMP, with which the router itself breaks connections.
-func hashResiliently(ctx context.Context, t *testing.T) *router.Resilient {
-	var routed []netip.Addr
-	for _, s := range services {
-		if s.owner == "" {
-			routed = append(routed, s.address)
-		}
-	}
-	return must.Get(router.NewFRR(cluster, lab.Router).StartResilient(ctx, routed, false))(t)
-}
-
 func TestAnUpdateOfHeraldBreaksNothing(t *testing.T) {
 	ctx := begin(t)
 	must.Succeed(t, herald.Repeat(t.Logf, herald.FailoverStall, func() error {
 		clients := startClients(ctx, t)
 		defer clients.Stop()
-		finish := openStreams(ctx, t, noNode)
+		finish := openStreams(ctx, t)
 		began := time.Now()
 
 		must.Succeed(t, kubectl(ctx, "rollout", "restart", "--namespace", herald.Namespace,
@@ -176,12 +162,13 @@ func TestAnUpdateOfHeraldBreaksNothing(t *testing.T) {
 }
 
 // The steps are those of the page Node maintenance.
-func TestADrainResetsOnlyRequestsUnderWay(t *testing.T) {
+func TestADrainFailsNoRequest(t *testing.T) {
 	const label = corev1.LabelNodeExcludeBalancers
 	ctx := begin(t)
 	must.Succeed(t, herald.Repeat(t.Logf, herald.FailoverStall, func() (err error) {
 		clients := startClients(ctx, t)
 		defer clients.Stop()
+		must.Succeed(t, herald.AwaitRing(ctx, cluster, nodes...))
 		began := time.Now()
 
 		must.Succeed(t, kubectl(ctx, "label", "node", string(victim), label+"=true"))
@@ -190,11 +177,10 @@ func TestADrainResetsOnlyRequestsUnderWay(t *testing.T) {
 		must.Succeed(t, herald.Clients(clients).AwaitSteady(ctx, time.Now()))
 
 		clients.Stop()
-		isNoReset := func(err error) bool { return !errors.Is(err, syscall.ECONNRESET) }
 		for i, to := range targets() {
 			tally := clients[i : i+1].Since(began)
 			t.Logf("%s: %d of %d requests fail", to, len(tally.Failures), tally.Tried)
-			if len(tally.Failures) > 2 || slices.ContainsFunc(tally.Failures, isNoReset) {
+			if len(tally.Failures) > 0 {
 				err = errors.Join(err, fmt.Errorf("%s: %v", to, tally.Failures))
 			}
 		}

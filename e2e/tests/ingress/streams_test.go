@@ -40,9 +40,9 @@ type stream struct {
 	socket *websocket.Conn
 }
 
-// openStreams opens both kinds of streams to each pod of each target. None enters the cluster
-// through the node "avoid". The result closes them, and reports those that broke or hang.
-func openStreams(ctx context.Context, t *testing.T, avoid lab.Host) (finish func() error) {
+// openStreams opens both kinds of streams to each pod of each target. The result closes them,
+// and reports those that broke or hang.
+func openStreams(ctx context.Context, t *testing.T) (finish func() error) {
 	t.Helper()
 	var all []*stream
 	for _, to := range targets() {
@@ -52,7 +52,7 @@ func openStreams(ctx context.Context, t *testing.T, avoid lab.Host) (finish func
 				t.Cleanup(func() { conn.Close() })
 				s := &stream{target: to, path: path, conn: conn}
 				must.Succeed(t, s.begin())
-				if reached[s.way.Backend] || s.entry() == avoid {
+				if reached[s.way.Backend] {
 					conn.Close()
 					continue
 				}
@@ -142,12 +142,4 @@ func (s *stream) follow(stop <-chan struct{}) error {
 		default:
 		}
 	}
-}
-
-// entry returns the node through which the stream enters the cluster.
-func (s *stream) entry() lab.Host {
-	if s.target.service.local {
-		return nodeOf(s.way.Proxy)
-	}
-	return nodeOf(s.way.Client)
 }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"regexp"
 	"slices"
 	"strings"
@@ -21,7 +22,8 @@ import (
 )
 
 // Connections stay open when their address moves between healthy nodes: when a node is drained, and
-// when it returns to service. With drainTime 0s, all clients switch to the new owner at once.
+// when it returns to service. With drainTime 0s, all clients switch to the new owner at once,
+// and the new owner passes their segments on.
 func TestConnectionsStayOpenWhenAddressesMove(t *testing.T) {
 	ctx := herald.Begin(t, cluster)
 	const count = 50
@@ -35,18 +37,16 @@ func TestConnectionsStayOpenWhenAddressesMove(t *testing.T) {
 
 	exclude(ctx, t, owner)
 	awaitOwner(ctx, t, addresses, next)
+	checkRouterUses(ctx, t, addresses, owner)
 	include(ctx, t, owner)
 	awaitOwner(ctx, t, addresses, owner)
 	checkOpen(t, open, 2*count)
 
 	advertise(ctx, t, "connections", "drainTime: 0s")
+	must.Succeed(t, herald.AwaitRing(ctx, cluster, all()...))
 	exclude(ctx, t, owner)
-	await(ctx, t, "the connections to the old owner to break", func(context.Context) error {
-		if broken := len(open.Broken()); broken < 2*count {
-			return fmt.Errorf("%d of %d are broken", broken, 2*count)
-		}
-		return nil
-	})
+	must.Succeed(t, herald.AwaitNeighbour(ctx, cluster, lab.Router, addresses, next))
+	checkOpen(t, open, 2*count)
 }
 
 // An operator runs kubectl drain and kubectl uncordon, without the exclude label. The connections
@@ -81,6 +81,7 @@ func TestConnectionsStayOpenWhenANodeIsCordonedAndDrained(t *testing.T) {
 	kubectl(ctx, t, "drain", string(owner), "--ignore-daemonsets", "--delete-emptydir-data")
 	awaitOwner(ctx, t, addresses, next)
 	must.Succeed(t, clients.AwaitSteady(ctx, time.Now()))
+	checkRouterUses(ctx, t, addresses, owner)
 	kubectl(ctx, t, "uncordon", string(owner))
 	awaitOwner(ctx, t, addresses, owner)
 	must.Succeed(t, clients.AwaitSteady(ctx, time.Now()))
@@ -98,6 +99,14 @@ func checkOpen(t *testing.T, open *herald.Connections, count int) {
 	t.Helper()
 	if broken := open.Broken(); len(broken) > 0 {
 		t.Errorf("%d of %d connections broke, the first one with: %v", len(broken), count, broken[0])
+	}
+}
+
+// checkRouterUses notices a needless move, which open connections would survive.
+func checkRouterUses(ctx context.Context, t *testing.T, addresses []netip.Addr, node lab.Host) {
+	t.Helper()
+	if err := herald.CheckNeighbour(ctx, cluster, lab.Router, addresses, node); err != nil {
+		t.Error(err)
 	}
 }
 
@@ -137,7 +146,8 @@ func TestConnectionsStayOpenWhenAnIsolatedNodeReturns(t *testing.T) {
 			must.Succeed(t, herald.AwaitGossip(ctx, cluster, all()...))
 			awaitOwner(ctx, t, addresses, owner)
 			time.Sleep(3 * time.Second) // the rest of the node's burst must not follow
-			return errors.Join(open.Broken()...)
+			redirected := herald.CheckNeighbour(ctx, cluster, lab.Router, addresses, owner)
+			return errors.Join(redirected, errors.Join(open.Broken()...))
 		}))
 	}
 }
@@ -204,6 +214,7 @@ func TestConnectionsStayOpenWhileSpanningTreeBlocksAPort(t *testing.T) {
 	must.Succeed(t, cluster.Unisolate(ctx, lab.LAN, next))
 	awaitOwner(ctx, t, addresses, owner)
 	time.Sleep(10 * time.Second) // no frame of the node may take the clients
+	checkRouterUses(ctx, t, addresses, owner)
 	checkOpen(t, open, 2*count)
 }
 

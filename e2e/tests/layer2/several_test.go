@@ -18,7 +18,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// shortDrain lets a needless move break connections while the test looks.
+// shortDrain lets a needless move redirect the clients while the test looks.
 const shortDrain = "drainTime: 2s"
 
 // placement has the owner of each address.
@@ -96,10 +96,17 @@ func connect(ctx context.Context, t *testing.T, addresses []netip.Addr) (check f
 	t.Cleanup(func() { clients.Stop() })
 	open := must.Get(herald.OpenConnections(ctx, cluster, lab.Router, addresses, count))(t)
 	t.Cleanup(func() { open.Stop() })
+	used := placement{}
+	for _, address := range addresses {
+		used[address] = must.Get(herald.Neighbour(ctx, cluster, lab.Router, address))(t)
+	}
 	return func() {
 		t.Helper()
 		must.Succeed(t, clients.AwaitSteady(ctx, time.Now().Add(2*time.Second)))
 		checkOpen(t, open, count*len(addresses))
+		for address, node := range used {
+			checkRouterUses(ctx, t, []netip.Addr{address}, node)
+		}
 		clients.Stop()
 		for _, client := range clients {
 			for _, attempt := range client.Attempts() {

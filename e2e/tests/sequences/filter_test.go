@@ -207,7 +207,7 @@ spec:
 func TestAFirewallThatDropsPingsAndGossipBreaksNoConnection(t *testing.T) {
 	ctx := herald.Begin(t, world.Lab)
 	f := newFiltered(ctx, t, 243)
-	// Without gossip, the victim would take the address, and so break the connections.
+	// Without gossip, the victim would take the address, and so move the connections.
 	label := func(change string) error {
 		return world.Kubectl(context.Background(), "label", "node", string(f.victim), corev1.LabelNodeExcludeBalancers+change).Run()
 	}

@@ -47,9 +47,8 @@ var limits = map[string]sequences.Result{
 	"plain": noPodFails, "plain-arp": noPodFails, "moves": {Marked: 1},
 	"dead-owner": deadPods, "dead-other": deadPods, "dead-leader": deadPods, "dead-hundred": deadPods,
 	"tolerant-power": failover, "pair": failover,
-	// The connections to the old pod end in any case. A handshake that is under way at a takeover
-	// is reset.
-	"pod": {Broken: 100, Reset: 4}, "update": {Broken: 100, Reset: 12},
+	// The open connections end with the old pod.
+	"pod": {Broken: 100}, "update": {Broken: 100},
 	// A pod that exits at once can be gone before any speaker knows that it terminates.
 	"pod-exits": {Broken: 100, Reset: 4, Failed: 100},
 	// While an old speaker restarts, other old speakers may answer with their own MAC address.

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/herald-lb/herald/e2e/internal/herald"
 	"github.com/herald-lb/herald/e2e/internal/patient"
 	"github.com/herald-lb/herald/e2e/lab"
 )
@@ -29,6 +30,7 @@ type group struct {
 func (s *story) groups() []group {
 	toDeadPod := func(c patient.Connection) bool { return c.Node == s.node && !c.Through(s.node) }
 	toLivingPod := func(c patient.Connection) bool { return c.Node != s.node }
+	elsewhere := func(c patient.Connection) bool { return c.Node != s.node && !c.Through(s.node) }
 	throughDeadNode := func(c patient.Connection) bool { return c.Through(s.node) }
 	// Only the dead node knew the clients that came through it. They must send by themselves.
 	sending := []patient.Kind{patient.Busy, patient.Idle}
@@ -37,12 +39,13 @@ func (s *story) groups() []group {
 	groups := []group{
 		{"layer 2, through the dead node", lab.Client, s.onLAN, sending, nil, awaitResets},
 		{"BGP, through the dead node", lab.Far, routed, sending, throughDeadNode, awaitResets},
-		// BGP has no such group, because plain ECMP also moves connections between living nodes.
 		{"layer 2, to a living pod", lab.Client, s.elsewhere, patient.Kinds, toLivingPod, awaitWorking},
 	}
 	if !s.hasFilter() {
 		return groups
 	}
+	// Plain ECMP moves these between living nodes, so they need the second chance.
+	groups = append(groups, group{"BGP, to a living pod", lab.Far, routed, patient.Kinds, elsewhere, awaitWorking})
 	// Only the filter ends these: kube-proxy leaves TCP connections to a removed pod alone. They
 	// come first, so that the living pods are checked after the resets.
 	return append([]group{
@@ -57,6 +60,11 @@ func (s *story) hasFilter() bool { return s.kind.options.ProxyMode != lab.IPVS }
 // killWithPatientClients cuts the power. No open connection may hang, none may break that does not
 // need the node, and with the filter no new one may fail.
 func (s *story) killWithPatientClients(ctx context.Context) error {
+	if s.hasFilter() {
+		if err := herald.AwaitRing(ctx, s.lab, s.lab.NodeNames()...); err != nil {
+			return err
+		}
+	}
 	groups := s.groups()
 	var open []*patient.Clients
 	for _, g := range groups {
