@@ -21,8 +21,8 @@ const (
 	DefaultWait = 5 * time.Second
 	// MaxWait is also the wait of a node whose own link was down: switch ports return one by one.
 	MaxWait = time.Minute
-	// firstWait is how long a new hop may take to answer.
-	firstWait = time.Second
+	// firstWait is how long a new hop may take to answer. Its node must first learn of this one.
+	firstWait = 2 * time.Second
 	// answerTime is how long an answer may take on a busy link.
 	answerTime = 200 * time.Millisecond
 

@@ -116,7 +116,7 @@ func TestAHopCarriesSegmentsOnlyAfterAnAnswer(t *testing.T) {
 	if c.Settled || !slices.Equal(c.Rings[0].Others, addresses(3, 4, 1)) {
 		t.Errorf("first decision: %+v", c.Decision)
 	}
-	c.run(1500 * time.Millisecond)
+	c.run(firstWait + 2*busyPause)
 	c.expect("after the first wait", false, 4, 1)
 	want := []lb.ProvenHops{{Subnet: netip.MustParsePrefix("10.0.0.0/24"), Nodes: []lb.NodeName{nameOf(1), nameOf(4)}}}
 	if !c.Settled || c.Pause != RestPause || c.Proven != 2 || c.Skipped != 1 || !reflect.DeepEqual(c.Hops, want) {

@@ -62,6 +62,9 @@ type Loop struct {
 	// groups is nil before the first configuration.
 	groups  atomic.Pointer[[]secondchance.Group]
 	changed wake.Signal
+	// ready is closed by markReady.
+	ready     chan struct{}
+	markReady func()
 
 	started time.Time
 	planner secondchance.Planner
@@ -78,16 +81,29 @@ type Loop struct {
 
 // New returns a Loop.
 func New(l log.Logger, s Settings, d Dependencies) *Loop {
-	return &Loop{
+	ready := make(chan struct{})
+	loop := &Loop{
 		Dependencies: d, logger: l, settings: s, changed: wake.New(),
+		ready: ready, markReady: sync.OnceFunc(func() { close(ready) }),
 		started: time.Now(), planner: secondchance.Planner{Wait: s.Wait},
 	}
+	if !s.Enabled {
+		loop.markReady()
+	}
+	return loop
 }
+
+// Ready is closed when the filter has its first rules, or will get none. A route that comes sooner
+// makes the router send this node the connections of others, which it would reset.
+func (l *Loop) Ready() <-chan struct{} { return l.ready }
 
 // SetConfig sets the pools and advertisements. It does not block.
 func (l *Loop) SetConfig(c lb.Config) {
 	groups := secondchance.Groups(c, l.settings.Node)
 	before := l.groups.Swap(&groups)
+	if before == nil {
+		time.AfterFunc(maxStartTime, l.markReady)
+	}
 	if before == nil || !reflect.DeepEqual(*before, groups) {
 		l.changed.Notify()
 	}
@@ -104,6 +120,8 @@ const (
 	// soon is the pause while the speaker or the filter starts, and after news, so that a node that
 	// is back gets segments at once.
 	soon = 250 * time.Millisecond
+	// maxStartTime limits the wait for the filter and the other speakers, from the first configuration.
+	maxStartTime = 3 * time.Second
 	// extraLifetime lets the rules outlast the restart time, after which the clients move.
 	extraLifetime = 30 * time.Second
 )
@@ -158,6 +176,7 @@ func (l *Loop) step(ctx context.Context) time.Duration {
 	if filterMayStart || ctx.Err() != nil {
 		return soon
 	}
+	l.markReady()
 	l.report(status, decision, result, err)
 	if err != nil {
 		return secondchance.RestPause

@@ -26,6 +26,8 @@ type world struct {
 	loop    *Loop
 	zero    time.Time
 	changed wake.Signal
+	// readyAfter is how long the first routes have waited.
+	readyAfter time.Duration
 
 	mu         sync.Mutex
 	view       liveness.View
@@ -69,6 +71,9 @@ func inWorld(t *testing.T, prepare func(*world, *Settings), test func(*world)) {
 			L2Advertisements: []lb.L2Advertisement{{Pools: []lb.PoolName{"lan"}, Nodes: []lb.NodeName{"a", "b"}}},
 		})
 		go func() { _ = w.loop.Start(t.Context()) }()
+		began := time.Now()
+		<-w.loop.Ready()
+		w.readyAfter = time.Since(began)
 		w.pass(10 * time.Second)
 		test(w)
 	})
@@ -155,6 +160,23 @@ func TestAStartingSpeakerLeavesTheRulesOfItsPredecessor(t *testing.T) {
 			}
 		})
 	})
+}
+
+func TestTheFirstRoutesWaitForTheRulesButNotForLong(t *testing.T) {
+	for want, prepare := range map[time.Duration]func(*world, *Settings){
+		0:            func(*world, *Settings) {},
+		maxStartTime: func(w *world, _ *Settings) { w.failure = errors.New("refused") },
+		time.Second: func(w *world, _ *Settings) {
+			w.failure = errors.New("refused")
+			time.AfterFunc(time.Second-time.Millisecond, func() { w.with(func() { w.failure = nil }) })
+		},
+	} {
+		inWorld(t, prepare, func(w *world) {
+			if w.readyAfter != want {
+				t.Errorf("ready after %s, want %s", w.readyAfter, want)
+			}
+		})
+	}
 }
 
 // A table without carriers and without a hold would reset all moved connections.

@@ -26,7 +26,7 @@ import (
 // Loop reads what has changed in Kubernetes, and decides about BGP. In each round, [Inputs] and
 // [services] read, [decisions] decides, and the reporter reports in the background. Layer 2 gets
 // the same changes, and decides in its own goroutine: see [ownership.Machine]. The goroutine of
-// Start never waits for the API server, the network or the kernel.
+// Start never waits for the API server, the network or the kernel, except before its first routes.
 type Loop struct {
 	logger    log.Logger
 	inputs    *Inputs
@@ -152,6 +152,12 @@ func (l *Loop) round(ctx context.Context) (err error) {
 	l.layer2.Post(events...)
 	if err != nil || l.decisions.planner == nil { // the Secrets of the first configuration may still be being read; the next round follows
 		return err
+	}
+	if len(l.decisions.planner.Peers()) > 0 {
+		select { // only a speaker that starts waits here, for a moment
+		case <-ctx.Done():
+		case <-l.passing.Ready():
+		}
 	}
 	verdicts := l.decisions.decide(services)
 	if changed.all {

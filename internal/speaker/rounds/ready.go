@@ -13,7 +13,12 @@ func (l *Loop) Ready(*http.Request) error {
 	if !l.reporter.Layer2Started() || !l.layer2.Announcer.Ready() {
 		return errors.New("the speaker does not announce yet")
 	}
-	return l.checkSessions()
+	select {
+	case <-l.passing.Ready():
+		return l.checkSessions()
+	default:
+		return errors.New("the filter has no rules for the second chance yet")
+	}
 }
 
 const (
