@@ -131,6 +131,8 @@ func metricsTable() (string, error) {
 	metrics.RegisterNeighbors(r, nil)
 	metrics.RegisterPing(r, nil)
 	metrics.RegisterRelay(r, nil)
+	metrics.RegisterFilter(r, nil)
+	metrics.RegisterSecondChance(r, nil)
 	metrics.NewDurations(r, nil, nil)
 	metrics.RegisterAPIAddress(r, nil)
 	metrics.RegisterBGP(r, nil)
