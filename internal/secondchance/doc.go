@@ -24,8 +24,9 @@
 //   - A node waits for a minute after its link was down, also for a node that has really died
 //     meanwhile. If the link keeps its carrier, the minute counts from the start of the silence.
 //   - While a node waits, no lost connection gets a reset from it, in any of its rings.
-//   - A node that has lost its rules, for example to "nft flush ruleset", resets the moved
-//     connections that pass it in the 2 s until they are back.
+//   - A node that has lost its rules resets the moved connections that pass it, until the rules are
+//     back or the others skip it. That takes 2 s after "nft flush ruleset", and up to 8 s after the
+//     second chance is turned off there.
 //   - More than 10,000 laps without a taker in a few seconds count as a flood, also if a dead node
 //     has had so many busy connections. Moved connections that send in the next 10 s break.
 //   - A node that has lost the pod network is skipped, so its moved connections get a reset, also
