@@ -76,6 +76,18 @@ func TestACaveatLastsUntilTheNextRun(t *testing.T) {
 	}
 }
 
+func TestTheIntervalOfAMedianLeavesOutTheExtremes(t *testing.T) {
+	for n, want := range map[int]spread{1: {1, 1, 1}, 5: {1, 3, 5}, 30: {10, 15.5, 21}} {
+		var samples []float64
+		for i := n; i > 0; i-- {
+			samples = append(samples, float64(i))
+		}
+		if got := medianInterval(samples); got != want {
+			t.Errorf("1 to %d: got %v, want %v", n, got, want)
+		}
+	}
+}
+
 func TestUsageAddsUpThreads(t *testing.T) {
 	const text = "1000 5 3\n2000 7 4\nName:\tspeaker\nvoluntary_ctxt_switches:\t10\nnonvoluntary_ctxt_switches:\t99\nvoluntary_ctxt_switches:\t5\n"
 	if got := parseUsage(text); got.cpu != 3*time.Microsecond || got.wakeups != 15 {

@@ -13,13 +13,14 @@ import (
 )
 
 // bgpMoves counts the open connections that break during planned changes, with three ways in which
-// the router chooses a node.
+// the router chooses a node. The second chance is off, because it would hide their differences.
 func bgpMoves(ctx context.Context, t *trial) error {
 	r, err := t.newRouted(ctx, 0, "enableGracefulRestart: true")
 	if err != nil {
 		return err
 	}
 	return steps(
+		func() error { _, err := herald.AddSpeakerFlag(ctx, t.cluster, "--second-chance=false"); return err },
 		func() error {
 			return r.countMoves(ctx, "plain", func(drained int) error { return r.awaitRoutes(ctx, 3-drained) })
 		},

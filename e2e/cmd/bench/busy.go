@@ -101,18 +101,18 @@ func (c *busyCluster) awaitServed(ctx context.Context, owner lab.Host, addresses
 }
 
 // addBGP advertises a Service to FRR, with the BFD profile of the manual.
-func (c *busyCluster) addBGP(ctx context.Context) (*routed, error) {
-	r := &routed{trial: c.trial, frr: router.NewFRR(c.cluster, lab.Router)}
+func (t *trial) addBGP(ctx context.Context) (*routed, error) {
+	r := &routed{trial: t, frr: router.NewFRR(t.cluster, lab.Router)}
 	bfd := &router.BFD{Interval: 100 * time.Millisecond, Multiplier: bfdMultiplier}
-	nodes := router.NodeNeighbours(c.cluster, router.Neighbour{ASN: nodesASN, DualStack: true, BFD: bfd})
+	nodes := router.NodeNeighbours(t.cluster, router.Neighbour{ASN: nodesASN, DualStack: true, BFD: bfd})
 	return r, steps(
 		func() error { return r.frr.Start(ctx, router.Config{ASN: routerASN, Neighbours: nodes}) },
-		func() error { return c.apply(ctx, manifests.BGP+"---\n"+manifests.ServiceBGP) },
+		func() error { return t.apply(ctx, manifests.BGP+"---\n"+manifests.ServiceBGP) },
 		func() (err error) {
-			r.addresses, err = herald.AwaitAddresses(ctx, c.cluster, "default", "routed", 2)
+			r.addresses, err = herald.AwaitAddresses(ctx, t.cluster, "default", "routed", 2)
 			return err
 		},
-		func() error { return r.awaitRoutes(ctx, len(c.cluster.NodeNames())) },
+		func() error { return r.awaitRoutes(ctx, len(t.cluster.NodeNames())) },
 		func() error { return r.awaitBFD(ctx) },
 	)
 }

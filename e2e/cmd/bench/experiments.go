@@ -25,6 +25,7 @@ type experiment struct {
 
 const (
 	lightNodes   = "the kubelets"
+	pinnedMoves  = "the kubelets; the moves of open connections, by static neighbour entries of the client"
 	bulkServices = "the kubelets, and the endpoints of the Services, which kube-proxy ignores"
 )
 
@@ -126,6 +127,27 @@ var experiments = []experiment{
 		name: "ingress-rest", what: "1,000 Ingresses at rest: API requests and memory of the controller",
 		compared: true, together: true, measure: ingressRest,
 	},
+	{
+		name: "stay-open", what: "11 moves over layer 2 and BGP: open connections that break or hang",
+		simulated: lightNodes, compared: true, together: true,
+		measure: sideBySide(stayOpen(likeFlannel), stayOpen(likeCalico)),
+	},
+	{
+		name: "ingress-update", what: "rolling updates of Traefik with policy Local: downloads that fail",
+		simulated: lightNodes, compared: true, together: true, runs: 2,
+		measure: sideBySide(ingressUpdate(likeFlannel), ingressUpdate(likeCalico)),
+	},
+	{
+		name: "ring-power", what: "one of 3 nodes loses power: new clients, its connections, and moved ones",
+		simulated: pinnedMoves, compared: true, together: true, runs: 4, measure: ringPower(3),
+	},
+	{name: "ring-power-16", what: "the same with 16 nodes", simulated: pinnedMoves, compared: true, runs: 2, measure: ringPower(16)},
+	{
+		name: "unmoved", what: "throughput and new connections a second through a node",
+		simulated: lightNodes, compared: true, inTurns: true, runs: 30, measure: unmoved,
+	},
+	{name: "moved-upload", what: "throughput of an upload that passes 2 other nodes", simulated: pinnedMoves, runs: 10, measure: movedUpload},
+	{name: "lap", what: "round trip of a segment that passes 15 other nodes", simulated: pinnedMoves, runs: 10, measure: lapDelay},
 	{
 		name: "burst", what: "until 1,000 new Services have an address, in a complete cluster",
 		simulated: lightNodes, compared: true, runs: 3, measure: sequence("burst"),

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/herald-lb/herald/e2e/internal/herald"
@@ -30,11 +31,15 @@ type patientCluster struct {
 	v4, v6 netip.Addr
 }
 
+// The first addresses of the pool.
+var firstV4, firstV6 = netip.MustParseAddr("192.168.10.200"), netip.MustParseAddr("fd00:10::200")
+
+func (t *trial) withoutServices() *patientCluster {
+	return &patientCluster{trial: t, v4: firstV4, v6: firstV6}
+}
+
 func (t *trial) newPatientCluster(ctx context.Context) (*patientCluster, error) {
-	c := &patientCluster{
-		trial: t, v4: netip.MustParseAddr("192.168.10.200"), v6: netip.MustParseAddr("fd00:10::200"),
-	}
-	return c, steps(
+	return t.withoutServices(), steps(
 		func() error { return t.install(ctx, lab.Options{Light: true}, manifests.Pool+"---\n"+manifests.Web) },
 		func() error { return t.cluster.AwaitRollout(ctx, "default", "deployment/web") },
 		func() error { return herald.AwaitGossip(ctx, t.cluster, t.cluster.NodeNames()...) },
@@ -44,10 +49,18 @@ func (t *trial) newPatientCluster(ctx context.Context) (*patientCluster, error) 
 // addService creates a dual-stack Service for the pods of an app, and waits until it answers
 // through the given node.
 func (c *patientCluster) addService(ctx context.Context, app string, owner lab.Host) ([]netip.AddrPort, error) {
+	return c.expose(ctx, app+"-at-"+string(owner), app, policyCluster, owner)
+}
+
+// expose is addService with a name and a traffic policy.
+func (c *patientCluster) expose(
+	ctx context.Context, name, app string, policy corev1.ServiceExternalTrafficPolicy, owner lab.Host,
+) ([]netip.AddrPort, error) {
 	c.v4 = herald.NextAddressOf(owner, c.v4, c.cluster.NodeNames())
 	c.v6 = herald.NextAddressOf(owner, c.v6, c.cluster.NodeNames())
 	addresses := []netip.Addr{c.v4, c.v6}
-	svc := herald.WebService(app+"-at-"+string(owner), addresses...)
+	svc := herald.WebService(name, addresses...)
+	svc.Spec.ExternalTrafficPolicy = policy
 	svc.Spec.Selector["app"] = app
 	if _, err := c.cluster.Client().CoreV1().Services("default").Create(ctx, svc, metav1.CreateOptions{}); err != nil {
 		return nil, err

@@ -113,6 +113,20 @@ func (all Connections) Waits(fault time.Time) []time.Duration {
 	return waits
 }
 
+// LongestDelay returns the longest time that an answer or a line took, among those that arrived
+// after a fault. It says nothing about connections that hang.
+func (all Connections) LongestDelay(fault time.Time) time.Duration {
+	var longest time.Duration
+	for _, c := range all {
+		for _, a := range c.answers {
+			if a.arrived.After(fault) {
+				longest = max(longest, a.arrived.Sub(a.began))
+			}
+		}
+	}
+	return longest
+}
+
 // String counts the connections that are alike, as in "3 busy to 192.0.2.1:80 (pod on node1, from
 // 10.244.2.0, open)".
 func (all Connections) String() string {

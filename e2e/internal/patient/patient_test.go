@@ -96,6 +96,12 @@ func TestClientsHangUntilTheServerAnswersAgain(t *testing.T) {
 	if ended := clients.Connections().Ended(); len(ended) > 0 {
 		t.Errorf("these have ended: %s", ended)
 	}
+	if delay := clients.Connections().LongestDelay(fault); delay < busyPause/2 {
+		t.Errorf("the longest delay is only %s", delay)
+	}
+	if delay := clients.Connections().LongestDelay(time.Now()); delay != 0 {
+		t.Errorf("an earlier delay of %s counts", delay)
+	}
 }
 
 func TestAnIdleClientNoticesAResetAtItsNextRequest(t *testing.T) {
