@@ -3,6 +3,7 @@
 package secondchance
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"testing"
@@ -37,6 +38,8 @@ func TestASwitchThatFiltersSourcesLetsNoConnectionHang(t *testing.T) {
 
 // checkWithoutSecond has a fault take the second node out of the ring. Connections that move there must
 // get a reset, and those that move to the third node must survive.
+//
+// A node without the rules resets what it gets, so such a fault waits until the others skip it.
 func (s scene) checkWithoutSecond(fault func()) {
 	s.Helper()
 	toFaulty := s.connect(lab.Client, s.serveOnLAN(allNodes), nil)
@@ -72,14 +75,17 @@ func TestANodeWithoutTheFilterLetsNoConnectionHang(t *testing.T) {
 	s := begin(t)
 	s.checkWithoutSecond(func() {
 		s.changeSpeaker(second, withoutFilter, "leftOut")
-		s.deleteTables(second)
+		s.deleteTables()
 	})
 }
 
 func TestANodeWithTheSecondChanceOffLetsNoConnectionHang(t *testing.T) {
 	const off = `{"op": "add", "path": "/spec/template/spec/containers/0/args/-", "value": "--second-chance=false"}`
 	s := begin(t)
-	s.checkWithoutSecond(func() { s.changeSpeaker(second, off, "off") })
+	s.checkWithoutSecond(func() {
+		s.changeSpeaker(second, off, "off")
+		s.awaitRing(first, third)
+	})
 }
 
 // An upgrade passes through this state, and may stop in it.
@@ -93,13 +99,15 @@ func TestANodeWithTheReleasedSpeakerLetsNoConnectionHang(t *testing.T) {
 		})
 		s.must(cluster.ReplacePrograms(herald.Programs(released)))
 		s.replaceSpeaker(second, "")
-		s.deleteTables(second)
+		s.deleteTables()
 	})
 }
 
-// deleteTables makes a node one that never had the rules. They would outlive their filter by a minute.
-func (s scene) deleteTables(node lab.Host) {
-	s.shell(node, "nft delete table ip herald-second-chance; nft delete table ip6 herald-second-chance")
+// deleteTables makes the second node one that never had the rules. They would outlive their filter
+// by a minute.
+func (s scene) deleteTables() {
+	s.shell(second, "nft delete table ip herald-second-chance; nft delete table ip6 herald-second-chance")
+	s.awaitRing(first, third)
 }
 
 // changeSpeaker applies a JSON patch to the speaker of one node, and waits for its report.
@@ -160,11 +168,11 @@ func TestConnectionsSurviveWithAStrictReversePathFilter(t *testing.T) {
 func TestTheRulesReturnAfterAFlush(t *testing.T) {
 	s := begin(t)
 	s.shell(second, "nft flush ruleset")
-	s.await("the tables", func() error {
-		_, err := cluster.Exec(s.ctx, second, "nft", "list table ip herald-second-chance; list table ip6 herald-second-chance")
-		return err
-	})
-	// The others restore their rules only when they start.
+	ctx, cancel := context.WithTimeout(s.ctx, 15*time.Second)
+	defer cancel()
+	listTables := func(context.Context) string { return s.shell(second, "nft list tables") }
+	s.must(herald.AwaitTexts(ctx, listTables, "ip herald-second-chance", "ip6 herald-second-chance"))
+	// kube-proxy and the pod network restore their rules only when they start.
 	s.must(cluster.StopProxy(s.ctx, second))
 	s.must(cluster.StartProxy(second))
 	s.must(cluster.StartPodNetwork(s.ctx, second))
