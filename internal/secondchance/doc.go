@@ -18,14 +18,14 @@
 //   - A lap skips a node that has been silent for longer than the wait. Its connections still go on
 //     if their clients send nothing until it is back.
 //   - Pings notice a silent node after its pause tolerance. A hop that fails only for passed
-//     segments is noticed within 4 s. Segments that enter it meanwhile are lost, and TCP repeats them.
+//     segments is noticed within 5 s. Segments that enter it meanwhile are lost, and TCP repeats them.
 //   - The rules of a node whose speaker is away stay as they are. If the next node dies meanwhile,
 //     moved connections wait for the new speaker, or break after a minute.
 //   - A node waits for a minute after its link was down, also for a node that has really died
 //     meanwhile. If the link keeps its carrier, the minute counts from the start of the silence.
 //   - While a node waits, no lost connection gets a reset from it, in any of its rings.
 //   - A node that has lost its rules resets the moved connections that pass it, until the rules are
-//     back or the others skip it. That takes 2 s after "nft flush ruleset", and up to 8 s after the
+//     back or the others skip it. That takes 2 s after "nft flush ruleset", and up to 5 s after the
 //     second chance is turned off there.
 //   - More than 10,000 laps without a taker in a few seconds count as a flood, also if a dead node
 //     has had so many busy connections. Moved connections that send in the next 10 s break.

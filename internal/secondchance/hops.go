@@ -8,12 +8,14 @@ import (
 
 // A hop is the way to another node of a ring. Each update is followed by a probe over each hop.
 //
-//	new ──answer──► proven ──no answer, or pings fail──► waiting ──the wait ends──► skipped
+//	new ──answer──► proven ──three misses, or pings fail──► waiting ──the wait ends──► skipped
 //
-// An answer makes any hop proven, and a new one is skipped after the firstWait. Proven and waiting
-// hops get segments. While a hop is new or waiting, the node holds: it sends each unknown segment
-// to all of them at once, and gives none to kube-proxy. So no connection waits for the silent node,
-// its own connections go on as soon as it is back, and a false alarm only delays resets.
+// An answer makes any hop proven, and a new one is skipped after the firstWait. Only proven hops
+// get segments: a node that has rebooted would reset them until it has its rules.
+//
+// While a hop is new or waiting, the node holds: it sends each unknown segment to all proven hops
+// at once, and gives none to kube-proxy. So no connection waits for the silent node, its own
+// connections go on as soon as it is back, and a false alarm only delays some segments.
 
 const (
 	// DefaultWait is how long a silent node may take to return. Linux repeats a segment after 3.0
@@ -23,6 +25,8 @@ const (
 	MaxWait = time.Minute
 	// firstWait is how long a new hop may take to answer. Its node must first learn of this one.
 	firstWait = 2 * time.Second
+	// maxMisses probes in a row make a node wait. With fewer, a lossy link would never end a hold.
+	maxMisses = 3
 	// answerTime is how long an answer may take on a busy link.
 	answerTime = 200 * time.Millisecond
 
@@ -46,7 +50,9 @@ type hop struct {
 	answeredAt Time
 	// failedSince is the last Node.FailedSince. Another value means another failure.
 	failedSince Time
-	// silentSince is when a new or waiting hop began to be silent.
+	// misses counts the probes since the last answer.
+	misses int
+	// silentSince is when the hop was added or began to be silent, or 0 after an answer.
 	silentSince Time
 	// extendedUntil is the end of a longer wait, because the fault may have been at this node.
 	extendedUntil Time
@@ -54,7 +60,9 @@ type hop struct {
 	lastChanceAt Time
 }
 
-func (h *hop) carries() bool { return h.state == isProven || h.state == isWaiting }
+// counts reports whether the node may have connections that this one can reach.
+func (h *hop) counts() bool { return h.state == isProven || h.state == isWaiting }
+
 func (h *hop) inDoubt() bool { return h.state == isNew || h.state == isWaiting }
 
 func (p *Planner) updateHop(now Time, m member, l Link, ring []member, f Facts) *hop {
@@ -64,14 +72,18 @@ func (p *Planner) updateHop(now Time, m member, l Link, ring []member, f Facts) 
 		return &hop{silentSince: now, failedSince: node.FailedSince}
 	}
 	h := *known
-	switch {
-	case slices.Contains(f.Answered, m.address):
+	if slices.Contains(f.Answered, m.address) {
 		h = hop{state: isProven, answeredAt: p.probedAt, failedSince: h.failedSince}
-	case h.state == isProven:
-		h.state = isWaiting
-		h.silentSince = p.probedAt
+	} else {
+		h.misses++
+		h.silentSince = cmp.Or(h.silentSince, p.probedAt)
 	}
-	if node.FailedSince != h.failedSince && h.carries() { // the answer may be older than the failure
+	isOff := node.ShutDown && h.misses > 0
+	if h.state == isProven && (h.misses >= maxMisses || isOff) {
+		h.state = isWaiting
+	}
+	hasFailed := node.FailedSince != 0 && node.FailedSince != h.failedSince
+	if hasFailed && h.counts() { // the answer may be older than the failure
 		began := max(node.FailedSince, h.answeredAt)
 		h.state = isWaiting
 		h.silentSince = min(cmp.Or(h.silentSince, began), began)
@@ -82,7 +94,7 @@ func (p *Planner) updateHop(now Time, m member, l Link, ring []member, f Facts) 
 	case h.state != isWaiting:
 	case l.Down:
 		h.extendedUntil = now + MaxWait
-	case l.Silent && p.carriersIn(ring) > 1: // one silent node is no sign of a fault at this end
+	case l.Silent && p.nodesIn(ring) > 1: // one silent node is no sign of a fault at this end
 		h.extendedUntil = max(h.extendedUntil, h.silentSince+MaxWait)
 	}
 	if h.inDoubt() {
@@ -91,9 +103,9 @@ func (p *Planner) updateHop(now Time, m member, l Link, ring []member, f Facts) 
 	return &h
 }
 
-func (p *Planner) carriersIn(ring []member) (count int) {
+func (p *Planner) nodesIn(ring []member) (count int) {
 	for _, m := range ring {
-		if h := p.hops[m.address]; h != nil && h.carries() {
+		if h := p.hops[m.address]; h != nil && h.counts() {
 			count++
 		}
 	}

@@ -44,7 +44,7 @@ func (p *Planner) Update(now Time, f Facts) Decision {
 	next := Planner{Wait: p.Wait, hops: map[netip.Addr]*hop{}, addresses: map[place]netip.Addr{}, probedAt: now}
 	ranges := 0
 	for _, g := range f.Groups {
-		for _, l := range f.Links {
+		for _, l := range workingFirst(f.Links) {
 			members := p.membersOn(l, g, f)
 			if members == nil {
 				continue
@@ -70,13 +70,29 @@ func (p *Planner) Update(now Time, f Facts) Decision {
 	return d
 }
 
+// workingFirst lets a working link decide about a hop that two links in one subnet share.
+func workingFirst(links []Link) []Link {
+	var working, down []Link
+	for _, l := range links {
+		if l.Down {
+			down = append(down, l)
+		} else {
+			working = append(working, l)
+		}
+	}
+	return append(working, down...)
+}
+
 // ring skips a node that has lost the pod network. It knows its connections, but they would hang.
 func (p *Planner) ring(l Link, g Group, members []member, f Facts) Ring {
 	r := Ring{Link: l.Index, Ranges: g.ranges, Self: members[0].address}
 	grades := fitness.Compare(f.Fitness, g.nodes, fitness.Demand{Address: r.Self})
 	for _, m := range members[1:] {
 		r.Others = append(r.Others, m.address)
-		if p.hops[m.address].carries() && !grades.HasLostPodNetwork(m.node) {
+		h := p.hops[m.address]
+		// A link can stay down for good, so its hops cause no hold. They are not skipped instead.
+		carries := h.state == isProven || h.state == isWaiting && l.Down
+		if carries && !grades.HasLostPodNetwork(m.node) {
 			r.Carriers = append(r.Carriers, m.address)
 		}
 	}
@@ -87,7 +103,7 @@ func (p *Planner) provenHops() (out []lb.ProvenHops) {
 	nodes := map[netip.Prefix][]lb.NodeName{}
 	for at, address := range p.addresses {
 		list := nodes[at.subnet]
-		if h := p.hops[address]; h != nil && h.carries() {
+		if h := p.hops[address]; h != nil && h.counts() {
 			list = append(list, at.node)
 		}
 		nodes[at.subnet] = list
@@ -107,11 +123,10 @@ func (d *Decision) add(h *hop, l Link, n Node) {
 	default:
 		d.Waiting++
 	}
-	// A link can stay down for good. Its hops lose nothing without a hold, since none is skipped.
 	holds := h.inDoubt() && !l.Down
 	// No pings watch a node whose speaker has left, but it has its connections until it is off.
-	isStopping := h.state == isProven && n.ShutDown
-	if holds || isStopping {
+	mayFail := h.state == isProven && (h.misses > 0 || n.ShutDown)
+	if holds || mayFail {
 		d.Pause = busyPause
 	}
 	d.Hold = d.Hold || holds

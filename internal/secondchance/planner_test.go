@@ -2,6 +2,7 @@ package secondchance
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"net/netip"
 	"reflect"
 	"slices"
@@ -131,12 +132,14 @@ func TestANodeThatIsBackWithinTheWaitIsNeverSkipped(t *testing.T) {
 	c := settled(t, 3)
 	c.cut(3)
 	c.run(0)
-	c.expect("at the failure, although the last probe had an answer", true, 3, 1)
+	c.expect("at the failure, although the last probe had an answer", true, 1)
 	c.run(DefaultWait - 301*time.Millisecond)
 	clear(c.silent)
 	for range 20 {
 		c.run(50 * time.Millisecond)
-		c.expect("around the end of the wait", c.Hold, 3, 1)
+		if c.Skipped > 0 {
+			t.Fatalf("around the end of the wait: %+v", c.Decision)
+		}
 	}
 	c.expect("after the return", false, 3, 1)
 }
@@ -152,14 +155,39 @@ func TestAHopThatFailsOnlyForProbesIsSkipped(t *testing.T) {
 	c := settled(t, 3)
 	c.silent[addressOf(3)] = true
 	c.run(RestPause)
-	c.expect("after a lost probe", true, 3, 1)
+	c.expect("after a lost probe", false, 3, 1)
+	c.run(2 * busyPause)
+	c.expect("after three", true, 1)
 	c.run(4 * time.Second)
 	c.expect("after the wait", false, 1)
 }
 
+func TestALossyLinkRarelyHolds(t *testing.T) {
+	c := settled(t, lb.MaxRingNodes)
+	random := rand.New(rand.NewPCG(1, 1))
+	const steps = 2000
+	holds := 0
+	for range steps {
+		for n := 1; n <= lb.MaxRingNodes; n++ {
+			c.silent[addressOf(n)] = random.IntN(100) < 19 // 10 % in each direction
+		}
+		c.now += c.Pause
+		c.step()
+		if c.Hold {
+			holds++
+		}
+		if c.Skipped > 0 {
+			t.Fatalf("a node is skipped: %+v", c.Decision)
+		}
+	}
+	if holds > steps/5 {
+		t.Errorf("%d of %d steps hold", holds, steps)
+	}
+}
+
 func TestNobodyWaitsAfterAShutdown(t *testing.T) {
 	c := settled(t, 3)
-	c.edit(3, func(n *Node) { n.ShutDown, n.FailedSince = true, c.now })
+	c.edit(3, func(n *Node) { n.ShutDown = true })
 	c.run(3 * time.Second)
 	c.expect("while the node still runs", false, 3, 1)
 	c.silent[addressOf(3)] = true
@@ -187,17 +215,17 @@ func TestAPauseOfThisSpeakerSkipsNobody(t *testing.T) {
 	c.now += time.Minute
 	c.facts.Answered = nil // they have expired
 	c.run(0)
-	c.expect("after the pause", true, 3, 1)
+	c.expect("after the pause", false, 3, 1)
 	c.run(time.Second)
 	c.expect("a moment later", false, 3, 1)
 }
 
-func TestAnOldFailureOfASpeakerDoesNotShortenTheWait(t *testing.T) {
+func TestAnOldFailureDoesNotShortenTheWait(t *testing.T) {
 	c := settled(t, 3)
 	c.silent[addressOf(3)] = true
 	c.edit(3, func(n *Node) { n.FailedSince = c.now - time.Minute })
 	c.run(2 * time.Second)
-	c.expect("after two seconds", true, 3, 1)
+	c.expect("after two seconds", true, 1)
 }
 
 func TestANodeWhoseLinkWasDownWaitsForLatePorts(t *testing.T) {
@@ -212,9 +240,20 @@ func TestANodeWhoseLinkWasDownWaitsForLatePorts(t *testing.T) {
 	c.facts.Links[0].Down = false
 	delete(c.silent, addressOf(1))
 	c.run(50 * time.Second)
-	c.expect("with a late port, and a node that died before", true, 3, 1)
+	c.expect("with a late port, and a node that died before", true, 1)
 	c.run(11 * time.Second)
 	c.expect("after a minute", false, 1)
+}
+
+func TestASpareLinkThatIsDownChangesNoWait(t *testing.T) {
+	c := newCluster(t, 3)
+	c.facts.Links = slices.Insert(c.facts.Links, 0, Link{Index: 3, Networks: networks("10.0.0.99/24"), Down: true})
+	c.run(5 * time.Second)
+	c.cut(3)
+	c.run(4 * time.Second)
+	c.expect("within the wait", true, 1)
+	c.run(2 * time.Second)
+	c.expect("after it", false, 1)
 }
 
 func TestASilentLinkProlongsTheWaitOnlyForSeveralNodes(t *testing.T) {
@@ -223,7 +262,7 @@ func TestASilentLinkProlongsTheWaitOnlyForSeveralNodes(t *testing.T) {
 	c.cut(1)
 	c.cut(3)
 	c.run(50 * time.Second)
-	c.expect("with two silent nodes", true, 3, 1)
+	c.expect("with two silent nodes", true)
 	c.run(11 * time.Second)
 	c.expect("after a minute", false)
 

@@ -49,7 +49,7 @@ type Node struct {
 	Gossip netip.Addr
 	// Networks are those in which the node last forwarded packets.
 	Networks []lb.Network
-	// FailedSince estimates when the node or its speaker last stopped replying, or is 0.
+	// FailedSince estimates when the node stopped replying to pings, or is 0 if it replies.
 	FailedSince Time
 	// ShutDown means that its speaker has left, and expected no successor.
 	ShutDown bool

@@ -71,7 +71,10 @@ func (f *family) apply(s State, result *Result) error {
 	if f.table != nil {
 		answered, err := f.prober.answers(f.table)
 		result.Answered = append(result.Answered, answered...)
-		isCurrent = err == nil && slices.EqualFunc(f.rings, rings, Ring.equal) && f.table.SetFlags(true, s.Hold) == nil
+		isCurrent = err == nil && slices.EqualFunc(f.rings, rings, Ring.equal)
+		if isCurrent || s.Hold { // a transaction may have to wait for one of kube-proxy
+			isCurrent = f.table.SetFlags(true, s.Hold) == nil && isCurrent
+		}
 		if !isCurrent || time.Since(f.countedAt) >= countPause {
 			f.count(&result.Counts)
 		}

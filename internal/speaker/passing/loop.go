@@ -210,9 +210,11 @@ func factsOf(v *liveness.View, groups []secondchance.Group) secondchance.Facts {
 	f := secondchance.Facts{Self: v.Self.Name, Groups: groups}
 	f.Nodes = make(map[lb.NodeName]secondchance.Node, len(v.Others)+1)
 	for n := range v.All {
-		f.Nodes[n.Name] = secondchance.Node{
-			Gossip: n.Addr.Addr(), Networks: n.Networks, FailedSince: n.FailedSince, ShutDown: n.ShutDown,
+		node := secondchance.Node{Gossip: n.Addr.Addr(), Networks: n.Networks, ShutDown: n.ShutDown}
+		if n.PathFailed { // without a speaker, the rules of a node go on
+			node.FailedSince = n.FailedSince
 		}
+		f.Nodes[n.Name] = node
 	}
 	for _, link := range v.Links {
 		f.Links = append(f.Links, secondchance.Link(link))

@@ -136,10 +136,11 @@ func TestAFailureReachesTheFilterAtOnce(t *testing.T) {
 			}
 			w.silent = true
 			w.view.Others[0].FailedSince = w.Now()
+			w.view.Others[0].PathFailed = true
 		})
 		w.changed.Notify()
 		w.pass(0)
-		w.expect("at the failure", true, 1)
+		w.expect("at the failure", true, 0)
 		w.pass(5500 * time.Millisecond)
 		w.expect("after the wait", false, 0)
 		w.with(func() { w.silent = false })
