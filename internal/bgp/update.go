@@ -39,11 +39,11 @@ func (e *encoder) supports(r lb.Route) bool {
 	return e.negotiated.has(f) && e.nextHops.of(f).IsValid() && fitsMessage(r.Attributes)
 }
 
-// fitsMessage reports whether the attributes fit into a message. The attributes can be too long,
-// because a route has the communities of all its BGPAdvertisements.
+// fitsMessage reports whether the attributes fit into a message. The route of one Service always
+// does: see [lb.MaxCommunityBytes]. That of a shared address has the communities of all its Services.
 func fitsMessage(a lb.Attributes) bool {
-	const reserved = 256 // for the header, one prefix and the attributes of fixed length
-	return 6*a.Prepend+4*len(a.Communities)+12*len(a.LargeCommunities) <= maxMessageLength-reserved
+	const reserved = 160 // for the header, one prefix and the attributes of fixed length
+	return 6*a.Prepend+a.CommunityBytes() <= maxMessageLength-reserved
 }
 
 // updates returns the UPDATEs for withdrawn prefixes, and for new or changed routes. Routes with

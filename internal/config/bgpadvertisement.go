@@ -12,8 +12,8 @@ import (
 const bgpAdvertisementKind = "BGPAdvertisement"
 
 const (
-	// maxCommunities is the same limit as in MetalLB. Several advertisements can add communities to
-	// one route, and all these communities have to fit into an UPDATE.
+	// maxCommunities is the same limit as in MetalLB. communityroom.go limits the sum of several
+	// advertisements.
 	maxCommunities = 63
 	// maxPrepend limits the length of the AS path, because some routers reject long paths.
 	maxPrepend = 10

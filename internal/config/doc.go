@@ -22,6 +22,7 @@
 //     peer.go, bfdprofile.go and community.go. pernode.go has the fields of a BGPPeer that each
 //     node fills in, and duplicatepeers.go finds peers with the same router. range.go parses
 //     address ranges, and poolprefixes.go checks a BGPAdvertisement against a pool.
+//     communityroom.go checks that the communities of a route fit into an UPDATE.
 //   - How does an object find the objects and Secrets that it names? references.go. password.go has
 //     the notices about passwords.
 //   - Which names refer to nothing? dangling.go. unused.go lists the invalid objects that a Service

@@ -46,24 +46,27 @@ func shortestPrefix(r lb.Range) netip.Prefix {
 }
 
 // usableParts returns an advertisement without the pools for which it has a problem. If it
-// contradicts an advertisement in "before" only on some nodes, a further part has that pool and the
-// other nodes. So a wrong label on one node withdraws no routes of the others.
+// conflicts with those in "before" only on some nodes, a further part has that pool and the other
+// nodes. So a wrong label on one node withdraws no routes of the others.
 func (o Objects) usableParts(
 	r *objectReport, ad lb.BGPAdvertisement, prefixes map[lb.PoolName]poolPrefixes, before []lb.BGPAdvertisement,
 ) []lb.BGPAdvertisement {
 	parts := []lb.BGPAdvertisement{ad}
+	room := o.roomFor(ad, before)
 	parts[0].Pools = slices.DeleteFunc(slices.Clone(ad.Pools), func(pool lb.PoolName) bool {
 		if !checkAggregation(r, ad, prefixes[pool]) {
 			return true
 		}
 		free, contradicts := o.checkAttributes(r, ad, pool, prefixes[pool], before)
-		if contradicts && len(free) > 0 {
+		fitting := room.check(r, pool, prefixes[pool], free)
+		conflicts := contradicts || len(fitting) < len(free)
+		if conflicts && len(fitting) > 0 {
 			part := ad
 			part.Pools = []lb.PoolName{pool}
-			part.Nodes = free
+			part.Nodes = fitting
 			parts = append(parts, part)
 		}
-		return contradicts
+		return conflicts
 	})
 	return parts
 }

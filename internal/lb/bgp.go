@@ -2,6 +2,7 @@ package lb
 
 import (
 	"cmp"
+	"fmt"
 	"net/netip"
 	"reflect"
 	"slices"
@@ -218,6 +219,37 @@ func (a BGPAdvertisement) Prefix(addr netip.Addr) netip.Prefix {
 	return netip.PrefixFrom(addr, length).Masked()
 }
 
+// MaxCommunityBytes is the room for the configured communities of one route. The rest of an UPDATE
+// has room for all other attributes, also those of a drain.
+const MaxCommunityBytes = 3840
+
+// CommunitiesFit reports whether one route has room for the communities of all advertisements.
+func CommunitiesFit(ads []BGPAdvertisement) bool {
+	standard := map[Community]bool{}
+	large := map[LargeCommunity]bool{}
+	for _, ad := range ads {
+		for _, c := range ad.Attributes.Communities {
+			standard[c] = true
+		}
+		for _, c := range ad.Attributes.LargeCommunities {
+			large[c] = true
+		}
+	}
+	delete(standard, GracefulShutdown)
+	return 4*len(standard)+12*len(large) <= MaxCommunityBytes
+}
+
+// TooManyCommunities describes advertisements for which [CommunitiesFit] is false.
+func TooManyCommunities(ads []BGPAdvertisement) string {
+	var names []string
+	for _, ad := range ads {
+		names = append(names, ad.Name)
+	}
+	const format = "BGPAdvertisements %s have too many communities for one route: " +
+		"it has room for %d standard or %d large ones"
+	return fmt.Sprintf(format, JoinNames(SortedSet(names)), MaxCommunityBytes/4, MaxCommunityBytes/12)
+}
+
 // Attributes are the path attributes of a route.
 type Attributes struct {
 	// LocalPref is sent in internal sessions only. If it is 0, the session sends 100, because the
@@ -252,6 +284,9 @@ func (a Attributes) Equal(o Attributes) bool {
 	sameCommunities := slices.Equal(a.Communities, o.Communities) && slices.Equal(a.LargeCommunities, o.LargeCommunities)
 	return samePreference && sameCommunities && a.Backup == o.Backup && a.Terminating == o.Terminating
 }
+
+// CommunityBytes returns the size of Communities and LargeCommunities in an UPDATE.
+func (a Attributes) CommunityBytes() int { return 4*len(a.Communities) + 12*len(a.LargeCommunities) }
 
 // SentCommunities returns the standard communities that routers get, sorted.
 func (a Attributes) SentCommunities() []Community {

@@ -193,8 +193,9 @@ var announcementReasons = ReasonGroup{
 		},
 		{
 			ConflictingAdvertisements,
-			"Two BGPAdvertisements set different values of localPref or asPathPrepend for the same route and peer.",
-			"Set the same value in both, or select different Services, nodes or peers.",
+			"Two BGPAdvertisements set different values of localPref or asPathPrepend for the same route and peer, " +
+				"or several have too many communities together.",
+			"Set the same value in both, remove communities, or select different Services, nodes or peers.",
 		},
 		{
 			AggregatedRoute, "The Service has externalTrafficPolicy Local, " +
@@ -272,7 +273,7 @@ var deadPodReasons = ReasonGroup{
 		{
 			DeadPodsFiltered,
 			"A node stopped answering, and the other nodes kept clients away from its pods; " +
-				"the message says whether they also reset open connections.",
+				"the message says whether they also reset open connections, and which Services the filter had no room for.",
 			"Check that node.",
 		},
 	},

@@ -254,8 +254,10 @@ func (p *bgpPlanner) advertise(svc lb.Service, endpoints []lb.Endpoint, treat fu
 	if p.draining {
 		v = p.blocked
 	}
+	none := notAdvertised(lb.NoMatchingPeer, noPeerFor(svc.Addresses[0], " on this node"))
 	for _, addr := range svc.Addresses {
-		ads, advertised := p.matching(svc, addr), false
+		ads, tooMany := withoutCrowdedRoutes(p.matching(svc, addr), addr)
+		advertised := false
 		replaced := svc.LocalTraffic && p.readyOnlyElsewhere(endpointsFor(addr, endpoints))
 		notFit := treat(addr).lastChoice
 		for _, ad := range ads {
@@ -276,12 +278,15 @@ func (p *bgpPlanner) advertise(svc lb.Service, endpoints []lb.Endpoint, treat fu
 		switch {
 		case len(ads) == 0:
 			v.Skipped = append(v.Skipped, lb.SkippedAddress{Address: addr, Reason: lb.NoMatchingAdvertisement, Message: noAdvertisement})
+		case !advertised && tooMany != "":
+			none = notAdvertised(lb.ConflictingAdvertisements, tooMany)
+			v.Skipped = append(v.Skipped, lb.SkippedAddress{Address: addr, Reason: none.Reason, Message: tooMany})
 		case !advertised:
 			v.Skipped = append(v.Skipped, lb.SkippedAddress{Address: addr, Reason: lb.NoMatchingPeer, Message: noPeerFor(addr, "")})
 		}
 	}
 	if len(v.Routes) == 0 {
-		return notAdvertised(lb.NoMatchingPeer, noPeerFor(svc.Addresses[0], " on this node"))
+		return none
 	}
 	slices.SortStableFunc(v.Routes, func(x, y lb.AdvertisedRoute) int { return x.Prefix.Compare(y.Prefix) })
 	return v

@@ -28,7 +28,7 @@
 //
 //  1. [Planner.BGP] returns the routes of one Service, each with its peers (bgp.go). With
 //     externalTrafficPolicy Local, a node whose endpoints all terminate marks its routes as the
-//     last choice.
+//     last choice. communities.go leaves out the routes that do not fit into an UPDATE.
 //  2. [Planner.GradedBGP] applies the grade of the node (fitness.go). A doubtful node leaves its
 //     routes as they are, and adds new ones as the last choice. An unfit node marks all as the last
 //     choice, or withdraws them. The plugin calls [Planner.ObservedBGP].

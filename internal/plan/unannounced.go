@@ -310,8 +310,14 @@ func (p *Planner) overSessions(svc lb.Service, ads []lb.BGPAdvertisement, nodes 
 		b := newBGPPlanner(&view)
 		if conflict := b.conflict(svc); conflict != "" {
 			problem = because(lb.ConflictingAdvertisements, "%s", conflict)
-		} else if b.advertise(svc, nil, asFit).Advertises() {
+			continue
+		}
+		v := b.advertise(svc, nil, asFit)
+		switch {
+		case v.Advertises():
 			advertising = append(advertising, node)
+		case v.Reason == lb.ConflictingAdvertisements:
+			problem = because(v.Reason, "%s", v.Message)
 		}
 	}
 	if len(advertising) == 0 {
