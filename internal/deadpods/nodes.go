@@ -8,6 +8,7 @@
 //     mark.
 //   - absence.go: when does a node leave the Services that list nodes? See [Absence].
 //   - flows.go: which ports of pods does a node filter? See [ChooseSockets].
+//   - share.go: which of them, if the filter has no room for all? See [Share].
 //   - outage.go: when may it reset their connections? See [Outage].
 //
 // # Rare cases

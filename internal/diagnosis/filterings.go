@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/report/event"
 )
 
 // Filtering records that the other nodes kept clients away from the pods of a dead node. It
@@ -22,14 +23,20 @@ type Filtering struct {
 	// ResetAfter is how long open connections waited for the node, after its pause tolerance. It
 	// is nil if no connection was reset.
 	ResetAfter *metav1.Duration `json:"resetAfter,omitempty"`
+	// LeftOut is nil if the filter had room for all endpoints.
+	LeftOut *event.LeftOut `json:"leftOut,omitempty"`
 }
 
-// DescribeReset says when open connections were reset.
+// DescribeReset says when open connections were reset, and which were left out.
 func (f Filtering) DescribeReset() string {
-	if f.ResetAfter == nil {
-		return "not reset"
+	text := "not reset"
+	if f.ResetAfter != nil {
+		text = "reset after " + f.ResetAfter.Duration.String()
 	}
-	return "reset after " + f.ResetAfter.Duration.String()
+	if f.LeftOut != nil {
+		text += "; " + f.LeftOut.String()
+	}
+	return text
 }
 
 // filteringsIn returns the filterings that the events show, the newest first.
@@ -42,7 +49,7 @@ func filteringsIn(events []corev1.Event) (out []Filtering) {
 		for _, at := range timesOf(&events[i]) {
 			out = append(out, Filtering{
 				Time: at, Node: f.Node, Witnesses: f.Witnesses.String(),
-				Endpoints: f.Endpoints, ResetAfter: f.ResetAfter,
+				Endpoints: f.Endpoints, ResetAfter: f.ResetAfter, LeftOut: f.LeftOut,
 			})
 		}
 	}

@@ -102,6 +102,7 @@ var events = []recorded{
 	{"Service whose clients fail", "Warning", []lb.Reason{lb.NodeDead, lb.ProxyFailed, lb.APIServerLost, lb.PodNetworkFailed}},
 	{"Node that fails a check", "Warning", []lb.Reason{lb.ProxyFailed, lb.PodNetworkFailed}},
 	{"Node that stopped answering", "Normal", []lb.Reason{lb.DeadPodsFiltered}},
+	{"Node with more endpoints than the filter has room for", "Warning", []lb.Reason{lb.DeadPodsFiltered}},
 	{"Service and Pod", "Warning", []lb.Reason{lb.PodsTakenOut}},
 	{"Pod", "Normal", []lb.Reason{lb.PodsPutBack}},
 	{"IPAddressPool", "Normal", []lb.Reason{lb.NetworkChanged}},

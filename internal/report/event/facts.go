@@ -74,6 +74,19 @@ type Filtering struct {
 	// ResetAfter is how long open connections waited for the node, after its pause tolerance. It
 	// is nil if no connection was reset.
 	ResetAfter *metav1.Duration `json:"resetAfter,omitempty"`
+	// LeftOut is nil if the filter had room for all endpoints.
+	LeftOut *LeftOut `json:"leftOut,omitempty"`
+}
+
+// LeftOut describes the endpoints of a dead node that the filter had no room for.
+type LeftOut struct {
+	Endpoints int   `json:"endpoints"`
+	Services  Names `json:"services"`
+}
+
+// String returns a text for people.
+func (l LeftOut) String() string {
+	return fmt.Sprintf("the filter had no room for %d endpoints of %s", l.Endpoints, l.Services)
 }
 
 // SessionLoss says that the session of a node with a BGPPeer went down. The reason of the event

@@ -15,7 +15,7 @@
 //   - A speaker that starts while a node is dead filters nothing for that node.
 //   - A node that dies after it has stopped answering pings is not filtered, because its pods
 //     answered at first.
-//   - At most 4,096 ports of pods are filtered.
+//   - At most 4,096 ports of pods are filtered: see [deadpods.Share].
 //   - Beside network plugins that can replace kube-proxy, the filter is reported as working only if
 //     kube-proxy tells its mode at 127.0.0.1:10249.
 //   - The filter may miss flows that are offloaded to a flowtable, as in Calico's nftables mode.
@@ -90,6 +90,8 @@ type outage struct {
 	deadpods.Outage
 	// filtered are the sockets of the node in the last state that had any.
 	filtered []lb.Socket
+	// cut is what that state had no room for.
+	cut deadpods.Cut
 	// resetting means that this state also ended their connections.
 	resetting bool
 	// probes counts the probes, which go to the sockets in turn.
@@ -134,7 +136,7 @@ func (l *Loop) step(ctx context.Context) (probes []*probe) {
 	state := filter.State{Decided: filter.Now()}
 	failures := l.Layer2.ExchangeFailures()
 	l.updateOutages(failures)
-	sockets := l.choose(ctx)
+	sockets, cut := l.choose(ctx)
 
 	var active []*outage
 	for _, o := range l.outages {
@@ -143,6 +145,7 @@ func (l *Loop) step(ctx context.Context) (probes []*probe) {
 		}
 		active = append(active, o)
 		o.filtered = sockets[o.Node]
+		o.cut = cut[o.Node]
 		o.resetting = o.MayReset(l.settings.ResetDelay, time.Now())
 		for _, s := range o.filtered {
 			state.Endpoints = append(state.Endpoints, filter.Endpoint{Address: s.Address, Protocol: s.Protocol, Reset: o.resetting})
@@ -150,7 +153,6 @@ func (l *Loop) step(ctx context.Context) (probes []*probe) {
 		probes = append(probes, &probe{outage: o, to: o.filtered[o.probes%len(o.filtered)], isolated: failures.Isolated})
 		o.probes++
 	}
-	state.Endpoints = state.Endpoints[:min(len(state.Endpoints), filter.MaxEndpoints)]
 
 	result, err := l.Filter.Apply(ctx, state)
 	if ctx.Err() == nil {
@@ -188,11 +190,11 @@ func (l *Loop) updateOutages(f driver.Failures) {
 	}
 }
 
-// choose returns the sockets to filter, by node.
-func (l *Loop) choose(ctx context.Context) map[lb.NodeName][]lb.Socket {
+// choose returns the sockets to filter, and what the filter has no room for.
+func (l *Loop) choose(ctx context.Context) (map[lb.NodeName][]lb.Socket, map[lb.NodeName]deadpods.Cut) {
 	outages := slices.DeleteFunc(slices.Clone(l.outages), func(o *outage) bool { return o.Refuted })
 	if len(outages) == 0 {
-		return nil
+		return nil, nil
 	}
 	concerns := func(service lb.ServiceKey, e lb.Endpoint) bool {
 		return slices.ContainsFunc(outages, func(o *outage) bool { return o.Concerns(service, e) })
@@ -204,15 +206,19 @@ func (l *Loop) choose(ctx context.Context) map[lb.NodeName][]lb.Socket {
 		o.Recall(ports, time.Now())
 		dead = append(dead, o.Node)
 	}
-	sockets := map[lb.NodeName][]lb.Socket{}
 	here := deadpods.Place{Node: l.settings.Node, Zone: l.Zone(ctx)}
-	for _, f := range deadpods.ChooseSockets(ports, dead, here) {
-		isValid := filter.Endpoint{Address: f.Address, Protocol: f.Protocol}.Validate() == nil
-		if isValid { // the filter would refuse the whole state
-			sockets[f.Node] = append(sockets[f.Node], f.Socket)
-		}
+	chosen := slices.DeleteFunc(deadpods.ChooseSockets(ports, dead, here), isInvalid)
+	chosen, cut := deadpods.Share(chosen, ports, filter.MaxEndpoints)
+	sockets := map[lb.NodeName][]lb.Socket{}
+	for _, f := range chosen {
+		sockets[f.Node] = append(sockets[f.Node], f.Socket)
 	}
-	return sockets
+	return sockets, cut
+}
+
+// isInvalid reports whether the filter would refuse a whole state because of a socket.
+func isInvalid(f deadpods.Filtered) bool {
+	return filter.Endpoint{Address: f.Address, Protocol: f.Protocol}.Validate() != nil
 }
 
 // wait runs the probes. It returns after the pause, or as soon as there is something new.

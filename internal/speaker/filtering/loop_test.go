@@ -3,6 +3,7 @@ package filtering
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/netip"
 	"path/filepath"
 	"slices"
@@ -32,6 +33,8 @@ type world struct {
 	mu       sync.Mutex
 	failures driver.Failures
 	backends []lb.Backend
+	// others are the ports of further Services.
+	others []lb.ServicePort
 	// podsAnswer is the result of probes. pause delays the end of the next one.
 	podsAnswer bool
 	pause      time.Duration
@@ -103,7 +106,8 @@ func (w *world) servicePorts(matches func(lb.ServiceKey, lb.Endpoint) bool) []lb
 	if !slices.ContainsFunc(w.backends, func(b lb.Backend) bool { return matches(key, b.Endpoint) }) {
 		return nil
 	}
-	return []lb.ServicePort{{ID: lb.ServicePortID{Service: key}, Handled: true, Backends: slices.Clone(w.backends)}}
+	web := lb.ServicePort{ID: lb.ServicePortID{Service: key}, Handled: true, Backends: slices.Clone(w.backends)}
+	return append(slices.Clone(w.others), web)
 }
 
 func (w *world) probe(ctx context.Context, _ lb.Socket) (answers bool) {
@@ -317,4 +321,45 @@ func TestTheStatusSaysWhyTheFilterDoesNotWork(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAServiceWithManyPortsTakesNothingFromTheOthers(t *testing.T) {
+	var wide []lb.ServicePort
+	for port := 1; port <= 1000; port++ {
+		id := lb.ServicePortID{Service: lb.ServiceKey{Namespace: "games", Name: "wide"}, Name: fmt.Sprint(port)}
+		backends := []lb.Backend{podOn("b", fmt.Sprint("10.0.2.2:", port))}
+		for pod := 1; pod <= 5; pod++ {
+			backends = append(backends, podOn("c", fmt.Sprintf("10.0.1.%d:%d", pod, port)))
+		}
+		wide = append(wide, lb.ServicePort{ID: id, Handled: true, Backends: backends})
+	}
+	inWorld(t, Settings{ResetDelay: time.Second}, func(w *world) {
+		w.locked(func() { w.others = wide })
+		w.fail("a", "b")
+		time.Sleep(2 * time.Second)
+		synctest.Wait()
+		if got := w.state.Endpoints; len(got) != filter.MaxEndpoints || !slices.Contains(got, reset[0]) {
+			w.t.Errorf("the filter has %d endpoints, want %d with that of web", len(got), filter.MaxEndpoints)
+		}
+		w.wantEvents("from 4096 of its endpoints, and reset open connections after 2s; " +
+			"the filter had no room for 905 endpoints of games/wide")
+	})
+}
+
+func TestAFilterThatWorksAgainIsReportedAndGetsItsState(t *testing.T) {
+	s := defaults
+	s.Socket = filepath.Join(t.TempDir(), "filter.sock")
+	inWorld(t, s, func(w *world) {
+		w.locked(func() { w.err = errors.New("no answer") })
+		w.fail("a", "b")
+		w.after(time.Minute, reset)
+		w.locked(func() {
+			w.err = nil
+			w.state = filter.State{}
+		})
+		w.after(time.Second, reset)
+		if w.status.State != lb.FilterWorking || !w.loop.Metrics().Up || len(w.events["c"]) != 1 {
+			w.t.Errorf("status %+v, metrics %+v, events %q", w.status, w.loop.Metrics(), w.events)
+		}
+	})
 }

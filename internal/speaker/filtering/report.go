@@ -13,6 +13,7 @@ import (
 	"github.com/go-kit/log/level"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/herald-lb/herald/internal/deadpods"
 	"github.com/herald-lb/herald/internal/filter"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
@@ -114,6 +115,10 @@ func (r *reporter) filtering(o *outage) {
 	if !o.logged {
 		o.logged = true
 		level.Info(r.logger).Log("msg", "keeping new flows away from the pods of a silent node", "member", o.Node, "endpoints", len(o.filtered))
+		if o.cut.Sockets > 0 {
+			level.Error(r.logger).Log("msg", "the filter has no room for some endpoints of a silent node",
+				"member", o.Node, "endpoints", o.cut.Sockets, "services", lb.JoinNames(o.cut.Services))
+		}
 	}
 	switch {
 	case o.resetting && !o.loggedResets:
@@ -150,5 +155,19 @@ func (r *reporter) record(o *outage, resetAfter *metav1.Duration) {
 	}
 	message := fmt.Sprintf("node %q stopped answering %s: the other nodes kept new flows away from %d of its endpoints, and %s",
 		o.Node, facts.Witnesses, facts.Endpoints, resets)
-	r.events.Record(kube.NodeReference(o.Node), event.Normal(lb.DeadPodsFiltered, message, event.Facts{Filtering: &facts}))
+	newEvent := event.Normal
+	if o.cut.Sockets > 0 {
+		newEvent = event.Warning
+		facts.LeftOut = leftOut(o.cut)
+		message += "; " + facts.LeftOut.String()
+	}
+	r.events.Record(kube.NodeReference(o.Node), newEvent(lb.DeadPodsFiltered, message, event.Facts{Filtering: &facts}))
+}
+
+func leftOut(cut deadpods.Cut) *event.LeftOut {
+	var names []string
+	for _, key := range cut.Services {
+		names = append(names, key.String())
+	}
+	return &event.LeftOut{Endpoints: cut.Sockets, Services: event.NamesOf(names)}
 }
