@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"sync"
 	"time"
 
 	"github.com/go-kit/log"
@@ -110,10 +111,11 @@ func (m *marker) takeOut(ctx context.Context, v deadpods.Verdict, now time.Time)
 		begun = append(begun, loss)
 	}
 	m.lost = lost
-	for stage := range m.stages {
+	for stage, read := range m.stages {
+		readOnce := sync.OnceValues(func() (scope, error) { return read(ctx) })
 		var unfinished time.Duration
 		for _, loss := range begun {
-			again := m.takeOutOf(ctx, loss, stage, v.Suspected, now)
+			again := m.takeOutOf(ctx, loss, stage, readOnce, v.Suspected, now)
 			unfinished = soonest(unfinished, again)
 		}
 		if unfinished > 0 { // the next stage would compete for the API server
@@ -125,7 +127,10 @@ func (m *marker) takeOut(ctx context.Context, v deadpods.Verdict, now time.Time)
 
 // takeOutOf marks the pods of one node, and then their endpoints. Each has its own attempts, so
 // that a refused slice marks no pod again.
-func (m *marker) takeOutOf(ctx context.Context, loss deadpods.Loss, stage int, suspected []lb.NodeName, now time.Time) (pause time.Duration) {
+func (m *marker) takeOutOf(
+	ctx context.Context, loss deadpods.Loss, stage int, readScope func() (scope, error),
+	suspected []lb.NodeName, now time.Time,
+) (pause time.Duration) {
 	since := m.lost[loss.Node].since.Add(-loss.Silent)
 	p := &m.lost[loss.Node].stages[stage]
 	var done removal
@@ -133,7 +138,7 @@ func (m *marker) takeOutOf(ctx context.Context, loss deadpods.Loss, stage int, s
 		pause = p.pods.try(func() (err error) {
 			var unread error
 			if !p.scopeIsComplete {
-				p.scope, unread = m.stages[stage](ctx)
+				p.scope, unread = readScope()
 				p.scopeIsComplete = unread == nil
 			}
 			done, err = m.pods.takeOut(ctx, target{loss, p.scope, suspected}, since, &p.share)

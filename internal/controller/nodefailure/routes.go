@@ -5,7 +5,9 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"math"
 	"slices"
+	"strconv"
 
 	"golang.org/x/sync/errgroup"
 	networkingv1 "k8s.io/api/networking/v1"
@@ -50,9 +52,11 @@ func (r Routes) Backends(ctx context.Context) ([]lb.ServiceKey, error) {
 	return slices.Concat(found...), err
 }
 
-// list reads from the watch cache, which also answers while etcd elects a leader.
+// list reads from the watch cache, which also answers while etcd elects a leader. The limit is
+// for a cache that is still empty, as in kube.FromWatchCache.
 func (r Routes) list(ctx context.Context, path string) ([]route, error) {
 	request := r.API.Get().AbsPath(path).Param("resourceVersion", "0")
+	request = request.Param("limit", strconv.Itoa(math.MaxInt32))
 	text, err := request.SetHeader("Accept", "application/json").DoRaw(ctx)
 	if err != nil {
 		return nil, err

@@ -2,6 +2,7 @@ package nodefailure
 
 import (
 	"context"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -25,6 +26,11 @@ func stagesOf(o Options) []scopeReader {
 		return stages
 	}
 	return append(stages, func(ctx context.Context) (scope, error) {
+		if deadline, ok := ctx.Deadline(); ok { // a list that hangs must leave time for the marks
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)/2)
+			defer cancel()
+		}
 		keys, err := o.Pods.Backends(ctx)
 		backends := sets.New(keys...)
 		return func(svc *corev1.Service) bool {
