@@ -387,6 +387,41 @@ func TestTheFilterFailsOpen(t *testing.T) {
 	n.await("the table to go with the speaker", func() bool { return !strings.Contains(n.nft("list ruleset"), "herald") })
 }
 
+// The node may be back when the filter goes on.
+func TestAFilterThatHasHungRenewsNoRules(t *testing.T) {
+	var hangs atomic.Bool
+	sweepFlows = func(_ nft.Family, choose func(flow) bool) (uint64, error) {
+		if hangs.Load() {
+			time.Sleep(nft.Lifetime + short)
+			choose(flow{})
+		}
+		return 0, nil
+	}
+	t.Cleanup(func() { sweepFlows = deleteFlows })
+	n := newNode(t, "ip", "10.0.%d.%d", "/24")
+	conn := n.open("tcp", n.service)
+	hangs.Store(true)
+	n.filterPod(true)
+	if !answers(conn, long) {
+		t.Error("the expired rules have ended the connection")
+	}
+}
+
+func TestFlowsThatPassedExpiredRulesAreDeleted(t *testing.T) {
+	n := newNode(t, "ip", "10.0.%d.%d", "/24")
+	n.filterPod(false)
+	n.await("the rules to expire", n.passesNewFlows)
+	n.pod.IP(t, "route replace blackhole default")
+	if answers(n.dial("udp", n.service, short), short) {
+		t.Fatal("the pod answers")
+	}
+	before := n.counts.Deleted
+	n.filterPod(false)
+	if n.counts.Deleted == before {
+		t.Error("the flow without a reply stays with the dead pod")
+	}
+}
+
 func TestALateRequestResetsNothing(t *testing.T) {
 	n := newNode(t, "ip", "10.0.%d.%d", "/24")
 	conn := n.open("tcp", n.service)
