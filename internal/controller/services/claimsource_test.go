@@ -2,55 +2,45 @@ package services
 
 import (
 	"context"
-	"fmt"
-	"strconv"
+	"errors"
 	"testing"
-	"testing/synctest"
-	"time"
 
-	"github.com/go-kit/log"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	toolscache "k8s.io/client-go/tools/cache"
 
 	"github.com/herald-lb/herald/api/v1beta1"
-	"github.com/herald-lb/herald/internal/kube"
-	"github.com/herald-lb/herald/internal/lb"
 )
 
-const manyNodes = 2*claimsPerPage + 1
-
-// onlyPages has a ServiceBGPStatus for each of manyNodes, and refuses to send all at once.
-type onlyPages struct{ client.WithWatch }
-
-func (onlyPages) List(_ context.Context, list client.ObjectList, with ...client.ListOption) error {
-	page, isBGP := list.(*v1beta1.ServiceBGPStatusList)
-	if !isBGP {
-		return nil
+// listTwoPages lists claims from an API server whose second page comes with an error.
+func listTwoPages(t *testing.T, failure error) (runtime.Object, error) {
+	list := func(_ context.Context, o metav1.ListOptions) (runtime.Object, error) {
+		page := &v1beta1.ServiceL2StatusList{Items: make([]v1beta1.ServiceL2Status, 1)}
+		page.ResourceVersion = "7"
+		if o.Continue != "" {
+			return page, failure
+		}
+		page.Continue = "second"
+		return page, nil
 	}
-	o := new(client.ListOptions).ApplyOptions(with).AsListOptions()
-	if o.Limit == 0 || o.ResourceVersion != "" {
-		return fmt.Errorf("%v asks for all objects", o)
-	}
-	first, _ := strconv.Atoi(o.Continue)
-	end := min(first+int(o.Limit), manyNodes)
-	for i := first; i < end; i++ {
-		node := fmt.Sprint("node-", i)
-		page.Items = append(page.Items, *bgpStatus(node, node, "tor"))
-	}
-	if end < manyNodes {
-		page.Continue = strconv.Itoa(end)
-	}
-	return nil
+	source := newClaimSource(&toolscache.ListWatch{ListWithContextFunc: list})
+	return source.ListWithContext(t.Context(), metav1.ListOptions{})
 }
 
-func TestAnnouncersAreReadInPages(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		api := onlyPages{fake.NewClientBuilder().WithScheme(kube.Scheme()).Build()}
-		a := NewAnnouncerIndex(log.NewNopLogger(), api, "metallb-system")
-		go a.Start(t.Context(), func(lb.ServiceKey) {}, func() {})
-		time.Sleep(time.Second)
-		if by, _ := a.Of(lb.ServiceKey{Namespace: "default", Name: "web"}); len(by) != manyNodes {
-			t.Errorf("the Service has %d announcers, want %d", len(by), manyNodes)
-		}
-	})
+// A watch without that version would miss the deletions since the list.
+func TestTheWatchOfClaimsBeginsWhereTheListEnds(t *testing.T) {
+	list, err := listTwoPages(t, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if all := list.(*metav1.List); all.ResourceVersion != "7" || len(all.Items) != 2 {
+		t.Errorf("%d claims at version %q, want 2 at version 7", len(all.Items), all.ResourceVersion)
+	}
+}
+
+func TestAPartOfTheClaimsIsNoList(t *testing.T) {
+	expired := errors.New("the continue token has expired")
+	if _, err := listTwoPages(t, expired); !errors.Is(err, expired) {
+		t.Errorf("error %v, want %v", err, expired)
+	}
 }
