@@ -56,7 +56,9 @@ func readSurroundings(ctx context.Context, r *clusterreader.Reader) (doctor.Surr
 		pods      corev1.PodList
 		endpoints discoveryv1.EndpointSliceList
 		leases    coordinationv1.LeaseList
+		crds      metav1.PartialObjectMetadataList
 	)
+	crds.SetGroupVersionKind(apiextensionsv1.SchemeGroupVersion.WithKind("CustomResourceDefinitionList"))
 	webhookConfiguration, webhookService := webhookNames(r.Cluster)
 	for _, query := range []struct {
 		namespace, name string
@@ -81,6 +83,7 @@ func readSurroundings(ctx context.Context, r *clusterreader.Reader) (doctor.Surr
 		options []client.ListOption
 	}{
 		{&pods, func() { out.Pods = pods.Items }, nil},
+		{&crds, func() { out.CRDs = crds.Items }, nil},
 		{&endpoints, func() {
 			out.WebhookEndpoints = &endpoints
 		}, []client.ListOption{

@@ -48,6 +48,8 @@ type Cluster struct {
 	Policies Policies
 	Sessions []v1beta1.BGPSessionState
 	Services []Service
+	// HasDeadPodsOptIn means that a Service of any type has remove-dead-pods: "true".
+	HasDeadPodsOptIn bool
 	// Unhandled holds the Services of type LoadBalancer that are not Herald's.
 	Unhandled []Unhandled
 	// If the user asks about one Service, the next four fields may lack the data of the other Services.

@@ -207,6 +207,10 @@ func (r *Reader) readObjects(ctx context.Context) error {
 	surroundings.APIAddressesUnknown = controller.AssignmentPaused
 	c.Objects.Surroundings = surroundings
 	class, known := c.LoadBalancerClass()
+	c.HasDeadPodsOptIn = slices.ContainsFunc(services.Items, func(svc corev1.Service) bool {
+		optsIn, _, _ := kube.DeadPodsChoice(&svc)
+		return optsIn
+	})
 	r.LoadBalancers = slices.DeleteFunc(services.Items, func(svc corev1.Service) bool { return svc.Spec.Type != corev1.ServiceTypeLoadBalancer })
 	for i := range r.LoadBalancers {
 		svc := &r.LoadBalancers[i]

@@ -88,6 +88,7 @@ func (e exam) hints(risks []diagnosis.Risk) []diagnosis.Problem {
 		firewallHints(d, s.Addresses),
 		e.notes.Replies,
 		e.notes.Filter,
+		routeHints(d, s),
 		survivalHints(e.survival),
 		updateHints(d, effect),
 		holdTimeHints(d),

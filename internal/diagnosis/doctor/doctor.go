@@ -18,6 +18,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/lb"
@@ -32,6 +33,8 @@ type Surroundings struct {
 	Pods []corev1.Pod
 	// PoolCRD is the CRD of IPAddressPools.
 	PoolCRD *apiextensionsv1.CustomResourceDefinition
+	// CRDs has the names of all CRDs.
+	CRDs []metav1.PartialObjectMetadata
 	// Denied lists the permissions that Herald's service accounts need but lack, such as
 	// "controller to patch services/status".
 	Denied   []string
