@@ -52,9 +52,17 @@ func TestConnectionsSurviveADrainAndAReturnOverBGP(t *testing.T) {
 	awaitPassed()
 }
 
-// The node must not attract connections before it can pass their segments on.
+// A node that boots has kube-proxy before it can pass segments. Until then, neither the router nor
+// the other nodes may send it any.
 func TestConnectionsOfOtherNodesSurviveARebootOverBGP(t *testing.T) {
-	s := begin(t)
+	t.Run("after the wait", func(t *testing.T) {
+		s := begin(t)
+		s.checkReboot(func() { s.awaitRing(first, second) })
+	})
+	t.Run("within the wait", func(t *testing.T) { begin(t).checkReboot(func() {}) })
+}
+
+func (s scene) checkReboot(whileOff func()) {
 	addresses := s.serveOverBGP()
 	before := s.connect(lab.Far, addresses, avoiding(third))
 
@@ -62,6 +70,7 @@ func TestConnectionsOfOtherNodesSurviveARebootOverBGP(t *testing.T) {
 	s.awaitNextHops(addresses, first, second)
 	before.wantAlive()
 	meanwhile := s.connect(lab.Far, addresses, nil)
+	whileOff()
 
 	s.must(cluster.PowerOn(s.ctx, third))
 	s.awaitNextHops(addresses, allNodes...)
