@@ -40,6 +40,7 @@ func (d *demo) run(ctx context.Context) error {
 		d.startCluster, d.installHerald, d.configure, d.createService, d.connectFromLAN, d.findOwner, d.testService,
 		d.cutOwner, d.startOwner,
 		d.startRouter, d.createRoutedService, d.connectThroughRouter, d.cutNextHop,
+		d.pullCable,
 	} {
 		if err := step(ctx); err != nil {
 			return err
@@ -232,7 +233,7 @@ func (d *demo) cutPower(
 		return outcome{}, err
 	}
 	clients.Stop()
-	if err := waiting.awaitNoneHangs(ctx, dead); err != nil {
+	if err := awaitNoneHangs(ctx, waiting.open, dead); err != nil {
 		return outcome{}, err
 	}
 	waiting.stop()

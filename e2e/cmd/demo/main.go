@@ -1,7 +1,8 @@
 // Demo shows Herald on a real cluster in network namespaces. A Service gets addresses, a client on
 // the LAN connects to them, and another node takes over when the announcing node loses power. Then
 // a BGP router learns routes to a second Service, and one of the next hops of these routes loses
-// power. Both times, it also shows what clients without a timeout see.
+// power. Both times, it also shows what clients without a timeout see. In the end, a download
+// survives a move of its address.
 package main
 
 import (

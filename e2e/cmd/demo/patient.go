@@ -39,11 +39,11 @@ func (p patientClients) stop() {
 }
 
 // awaitNoneHangs waits until each open connection has ended or worked since the given time.
-func (p patientClients) awaitNoneHangs(ctx context.Context, since time.Time) error {
+func awaitNoneHangs(ctx context.Context, open *patient.Clients, since time.Time) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	return herald.Await(ctx, "the open connections to end or work", func(context.Context) error {
-		if hanging := p.open.Connections().Hanging(since); len(hanging) > 0 {
+		if hanging := open.Connections().Hanging(since); len(hanging) > 0 {
 			return fmt.Errorf("these hang: %s", hanging)
 		}
 		return nil
