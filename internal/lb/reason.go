@@ -136,6 +136,7 @@ const (
 	SilentNodes      Reason = "silentNodes"
 	PodsTakenOut     Reason = "podsTakenOut"
 	PodsPutBack      Reason = "podsPutBack"
+	MarksFailed      Reason = "marksFailed"
 	DeadPodsFiltered Reason = "deadPodsFiltered"
 )
 

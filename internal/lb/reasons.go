@@ -271,6 +271,11 @@ var deadPodReasons = ReasonGroup{
 		{PodsTakenOut, "The node of the pods has stopped answering, so Herald has marked them as not ready, with the reason HeraldNodeSilent.", "Check that node."},
 		{PodsPutBack, "The node of the pod answers again, so Herald has marked the pod as ready again.", nothingToDo},
 		{
+			MarksFailed,
+			"Herald could not change the readiness of the node's pods or endpoints, so Kubernetes has to do it, up to a minute later.",
+			"Read the error in the message, and run kubectl herald doctor.",
+		},
+		{
 			DeadPodsFiltered,
 			"A node stopped answering, and the other nodes kept clients away from its pods; " +
 				"the message says whether they also reset open connections, and which Services the filter had no room for.",

@@ -103,6 +103,7 @@ var events = []recorded{
 	{"Node that fails a check", "Warning", []lb.Reason{lb.ProxyFailed, lb.PodNetworkFailed}},
 	{"Node that stopped answering", "Normal", []lb.Reason{lb.DeadPodsFiltered}},
 	{"Node with more endpoints than the filter has room for", "Warning", []lb.Reason{lb.DeadPodsFiltered}},
+	{"Node whose pods Herald cannot mark", "Warning", []lb.Reason{lb.MarksFailed}},
 	{"Service and Pod", "Warning", []lb.Reason{lb.PodsTakenOut}},
 	{"Pod", "Normal", []lb.Reason{lb.PodsPutBack}},
 	{"IPAddressPool", "Normal", []lb.Reason{lb.NetworkChanged}},

@@ -213,6 +213,18 @@ func TestARefusedSliceMarksNoPodAgain(t *testing.T) {
 	c.wantReady(true)
 }
 
+func TestMarksThatAreGivenUpCauseAnEvent(t *testing.T) {
+	c := newThreeNodes(t, "", "ReplicaSet")
+	c.sliceConfined = func(context.Context, *discoveryv1.EndpointSlice) error { return policy.ErrUnconfined }
+	c.report(cIsSilent, "a", "b")
+	for range maxAttempts {
+		c.report(nil)
+	}
+	if !slices.Contains(c.events, "c marksFailed") {
+		t.Errorf("events %q", c.events)
+	}
+}
+
 func TestAReplicaLeavesThePodsToOneThatIsAtWork(t *testing.T) {
 	pods := make([]corev1.Pod, 10)
 	var sent atomic.Int64

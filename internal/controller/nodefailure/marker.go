@@ -3,6 +3,7 @@ package nodefailure
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"sync"
 	"time"
@@ -13,7 +14,9 @@ import (
 
 	"github.com/herald-lb/herald/internal/deadpods"
 	"github.com/herald-lb/herald/internal/kube/access"
+	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/report/event"
 )
 
 const (
@@ -202,5 +205,7 @@ func (m *marker) checkMarks(ctx context.Context, now time.Time) (pause time.Dura
 func (m *marker) giveUp(what string, node lb.NodeName) func(error) {
 	return func(err error) {
 		level.Error(m.logger).Log("msg", "cannot change the readiness of "+what+"; it is left to Kubernetes", "node", node, "error", err)
+		message := fmt.Sprintf("cannot change the readiness of the %s on node %q; it is left to Kubernetes: %v", what, node, err)
+		m.pods.events.Record(kube.NodeReference(node), event.Warning(lb.MarksFailed, message, event.Facts{}))
 	}
 }

@@ -324,6 +324,9 @@ func TestJoiningAGroupIsRetried(t *testing.T) {
 		w.refuse["ff02::1:ff00:1"] = errors.New("no buffer space available")
 		w.set([]lb.Link{device("eth0", 1)}, announcement("2001:db8::1"))
 		sleep(time.Minute)
+		if got := w.JoinErrors(); len(got) != 1 || !strings.HasPrefix(got[0], "eth0: ") {
+			t.Errorf("errors %q, want one for eth0", got)
+		}
 		w.mu.Lock()
 		delete(w.refuse, "ff02::1:ff00:1")
 		w.mu.Unlock()
@@ -331,6 +334,9 @@ func TestJoiningAGroupIsRetried(t *testing.T) {
 		sleep(time.Minute)
 		if got := len(w.take(&w.groups)); got != 1 {
 			t.Errorf("%d attempts after the error has gone, want 1", got)
+		}
+		if got := w.JoinErrors(); got != nil {
+			t.Errorf("errors %q after the group is joined", got)
 		}
 		if got := strings.Count(w.log.String(), "no buffer space"); got != 1 {
 			t.Errorf("logged %d times, want once:\n%s", got, w.log)

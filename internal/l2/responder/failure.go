@@ -71,6 +71,21 @@ func (a *Announcer) Silent() []string {
 	return slices.Sorted(maps.Values(applied.silent))
 }
 
+// JoinErrors returns a sorted message for each link on which a multicast group cannot be joined.
+func (a *Announcer) JoinErrors() (out []string) {
+	applied := a.applied.Load()
+	if applied == nil {
+		return nil
+	}
+	for _, r := range applied.responders {
+		if err := r.joinError.Load(); err != nil {
+			out = append(out, r.link+": "+(*err).Error())
+		}
+	}
+	slices.Sort(out)
+	return out
+}
+
 // WithoutSilent returns the links, with ARP or NDP turned off where the Announcer cannot open the
 // socket for that protocol. Other nodes must then announce on the networks of the affected links.
 // Pass the original links to Set, so that the Announcer retries. [Announcer.Changed] signals a new

@@ -56,9 +56,8 @@ type responder struct {
 	targets []span
 	// groups holds the joined multicast groups. Only maintain uses it.
 	groups groups
-	// joinFailing is true while a group cannot be joined, so the error is logged only once. Only
-	// maintain uses it.
-	joinFailing bool
+	// joinError is nil unless a group cannot be joined.
+	joinError atomic.Pointer[error]
 }
 
 func newResponder(a *Announcer, p endpoint, conn Conn) *responder {
@@ -311,9 +310,12 @@ func (r *responder) syncGroups() bool {
 		}
 	}
 	failure := r.groups.sync(r.conn, needed)
-	if failure != nil && !r.joinFailing && !errors.Is(failure, os.ErrClosed) {
+	switch {
+	case failure == nil:
+		r.joinError.Store(nil)
+	case errors.Is(failure, os.ErrClosed):
+	case r.joinError.CompareAndSwap(nil, &failure):
 		level.Error(r.logger).Log("msg", "cannot join multicast group; some IPv6 addresses get no answer", "error", failure)
 	}
-	r.joinFailing = failure != nil
 	return failure == nil
 }

@@ -108,7 +108,8 @@ func (c *Check) report(links []lb.Link, addresses []serviceAddress) {
 		c.notForwarding = off
 		c.deps.Layer2.Post(liveness.NotForwarding(off))
 	}
-	found := append(notAnswering(c.deps.Layer2.Announcer.Silent()), nodeProblems(settings, links, addresses)...)
+	announcer := c.deps.Layer2.Announcer
+	found := append(notAnswering(announcer.Silent(), announcer.JoinErrors()), nodeProblems(settings, links, addresses)...)
 	c.reversePath.update(settings, links, addresses, time.Now())
 	found = append(found, c.reversePath.problems(settings, addresses)...)
 	problems := make([]reporting.NodeProblem, len(found))

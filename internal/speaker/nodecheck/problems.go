@@ -215,9 +215,15 @@ func answeredTwice(h serviceAddress, links []lb.Link) []nodeProblem {
 }
 
 // notAnswering returns the problems of links on which the speaker cannot answer requests.
-func notAnswering(errors []string) []nodeProblem {
+func notAnswering(socketErrors, joinErrors []string) []nodeProblem {
 	var out []nodeProblem
-	for _, err := range errors {
+	for _, err := range joinErrors {
+		out = append(out, nodeProblem{
+			setting: err,
+			message: err + ": some IPv6 addresses get no answer on that link. Check the memory of the node",
+		})
+	}
+	for _, err := range socketErrors {
 		out = append(out, nodeProblem{
 			setting: err,
 			message: err + ": this node announces no address on that link. If a permission is missing, give the speaker the capability NET_RAW",
