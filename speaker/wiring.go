@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 	"fmt"
+	"iter"
+	"maps"
 
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -18,6 +20,7 @@ import (
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/net/link"
+	"github.com/herald-lb/herald/internal/plan"
 	"github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/report"
 	"github.com/herald-lb/herald/internal/speaker/engines"
@@ -135,7 +138,7 @@ func (w *wiring) addInputs(ctx context.Context) (err error) {
 func (w *wiring) addServicesAndSigns() {
 	o := w.options
 	board := signs.NewBoard(w.logger, func(s fitness.Signs) { w.engines.Driver.Post(ownership.Signs(s)) })
-	proxy := signs.NewProxy(board.SetProxy)
+	proxy := signs.NewProxy(board.SetProxy, signs.NewRules(w.translatedServices, board.SetRules))
 	api := signs.NewAPI(w.direct, servicestore.Watches, board.SetAPI)
 	nodes := func(ctx context.Context) []podnetwork.Node {
 		return podnetwork.Cluster{Cache: w.mgr.GetClient(), Services: w.services}.Nodes(ctx)
@@ -151,6 +154,15 @@ func (w *wiring) addServicesAndSigns() {
 	if o.pings != liveness.Nobody {
 		w.run(podnetwork.New(w.logger, o.node, nodes, board.SetPodNetwork), routes)
 	}
+}
+
+// translatedServices returns the Services for which this node needs kube-proxy's rules.
+func (w *wiring) translatedServices() iter.Seq[*plan.ServiceEndpoints] {
+	var services servicestore.Services
+	if w.host.OtherProxy() == "" {
+		services = w.services.All()
+	}
+	return maps.Values(services)
 }
 
 // addNodeCheck adds the check of the node's settings.

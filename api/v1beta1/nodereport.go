@@ -192,6 +192,18 @@ type SignsReport struct {
 	//
 	// +optional
 	ProxyStalledIPv6 bool `json:"proxyStalledIPv6,omitempty"`
+
+	// RulesIPv4 says whether the node translates the IPv4 addresses of Services, as kube-proxy's rules do.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=253
+	RulesIPv4 string `json:"rulesIPv4,omitempty"`
+
+	// RulesIPv6 is the same for IPv6.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=253
+	RulesIPv6 string `json:"rulesIPv6,omitempty"`
 }
 
 // PodRoutesReport describes the routes of a node to the pods of other nodes, in one IP family.

@@ -87,7 +87,8 @@ func (d *Diagnosis) nodeFindings() (problems, notes []Problem) {
 		for reason, e := range map[lb.Reason]fitness.Evidence{lb.ProxyFailed: n.Proxy, lb.APIServerLost: n.API, lb.PodNetworkFailed: n.AnyPodNetwork()} {
 			failed[reason] = failed[reason] || e == fitness.Failed
 		}
-		if n.Proxy.IsBad() && n.ProxyStalled.Has(true) {
+		stalled := n.Proxy.IsBad() && n.ProxyStalled.Has(true)
+		if stalled || n.Rules.Has(fitness.Failed) {
 			failed[lb.ProxyFailed] = true
 		}
 	}

@@ -11,9 +11,6 @@ import (
 	"github.com/herald-lb/herald/internal/outlook"
 )
 
-// proxyNameLabel makes kube-proxy ignore a Service, whatever its value.
-const proxyNameLabel = "service.kubernetes.io/service-proxy-name"
-
 // PortName is how proxies match a port of a Service with one of an EndpointSlice.
 type PortName struct {
 	Service  lb.ServiceKey
@@ -24,7 +21,7 @@ type PortName struct {
 // KnowsPorts reports whether the EndpointSlices show which ports and IP families of a Service are
 // served. A placeholder does not, and another proxy than kube-proxy may have other rules.
 func (c Cluster) KnowsPorts(key lb.ServiceKey, labels map[string]string) bool {
-	_, hasOtherProxy := labels[proxyNameLabel]
+	_, hasOtherProxy := labels[lb.ProxyNameLabel]
 	return !c.Lacks("EndpointSlice") && !hasOtherProxy && !lb.HasPlaceholder(c.Endpoints[key])
 }
 
@@ -70,9 +67,9 @@ func closedPortRemedy(s Service) string {
 
 // settingNotes names the settings that may fail some clients. Each of them can be intended.
 func settingNotes(s Service) (out []Problem) {
-	if _, hasOtherProxy := s.Labels[proxyNameLabel]; hasOtherProxy {
+	if _, hasOtherProxy := s.Labels[lb.ProxyNameLabel]; hasOtherProxy {
 		out = append(out, Problem{
-			Message: "kube-proxy ignores the Service, because it has the label " + proxyNameLabel,
+			Message: "kube-proxy ignores the Service, because it has the label " + lb.ProxyNameLabel,
 			Remedy:  "Remove the label, unless another proxy serves the Service.",
 		})
 	}

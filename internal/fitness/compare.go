@@ -60,7 +60,7 @@ func (nodes Nodes) mayDifferIn(ipv6 bool) bool {
 		bad.addBad(n.Signs, ipv6)
 		works.addWorking(n.Signs, ipv6)
 	}
-	rulesDiffer := bad.proxy && works.proxy || bad.api && works.api
+	rulesDiffer := bad.proxy && works.proxy || bad.rules && works.rules || bad.api && works.api
 	pathsDiffer := bad.podNetwork && works.podNetwork || bad.routes && works.routes
 	return rulesDiffer || pathsDiffer
 }
@@ -76,7 +76,7 @@ func (nodes Nodes) MayFault(name lb.NodeName, d Demand) bool {
 }
 
 // checks is a set of checks.
-type checks struct{ proxy, api, podNetwork, routes bool }
+type checks struct{ proxy, rules, api, podNetwork, routes bool }
 
 // add adds the checks whose evidence in one IP family matches.
 func (c *checks) add(s Signs, ipv6 bool, matches func(Evidence) bool) {
@@ -87,11 +87,13 @@ func (c *checks) add(s Signs, ipv6 bool, matches func(Evidence) bool) {
 
 func (c *checks) addBad(s Signs, ipv6 bool) {
 	c.add(s, ipv6, Evidence.IsBad)
+	c.rules = c.rules || s.lostRules().of(ipv6)
 	c.routes = c.routes || s.PodNetwork.of(ipv6) == LacksPodRoutes
 }
 
 func (c *checks) addWorking(s Signs, ipv6 bool) {
 	c.add(s, ipv6, func(e Evidence) bool { return e == Works })
+	c.rules = c.rules || s.Rules.of(ipv6) == Works
 	c.routes = c.routes || c.podNetwork || s.PodNetwork.of(ipv6) == HasPodRoutes
 }
 
@@ -192,7 +194,11 @@ func (c Comparison) worstSign(name lb.NodeName) (worst Verdict) {
 	if allPathsWork && !n.IsSuspect() {
 		return Verdict{}
 	}
-	for _, v := range [...]Verdict{c.byCondition(name, n), c.byFreeze(n), c.byProxy(name, n), c.byAPI(name, n), c.byPodNetwork(name)} {
+	verdicts := [...]Verdict{
+		c.byCondition(name, n), c.byFreeze(n), c.byRules(n),
+		c.byProxy(name, n), c.byAPI(name, n), c.byPodNetwork(name),
+	}
+	for _, v := range verdicts {
 		if v.Grade > worst.Grade {
 			worst = v
 		}
@@ -217,6 +223,13 @@ func (c Comparison) byCondition(name lb.NodeName, n Node) Verdict {
 func (c Comparison) byFreeze(n Node) Verdict {
 	if n.Frozen && c.demand.Service.LocalTraffic {
 		return Verdict{Grade: Unfit, Reason: lb.NodeFrozen, Text: frozen}
+	}
+	return Verdict{}
+}
+
+func (c Comparison) byRules(n Node) Verdict {
+	if n.lostRules().of(c.demand.isIPv6()) && c.witnessed.rules {
+		return Verdict{Grade: Unfit, Reason: lb.ProxyFailed, Text: rulesText(n.Signs)}
 	}
 	return Verdict{}
 }

@@ -23,6 +23,7 @@
 //	sign                              doubtful            unfit
 //	the proxy is gone, or has stalled at once             when the Service changes in a way that breaks its old rules
 //	the API server is lost            at once             the same
+//	the proxy's rules are gone        -                   at once
 //	the proxy has never answered      at once             -
 //	no route to other nodes' pods     at once             -
 //	the way to other nodes' pods      if it never worked  if it has failed, and another candidate reaches more of the Service's pods
@@ -36,8 +37,8 @@
 //
 // A restarted speaker learns the bad signs of its node from the others. It cannot know which routes
 // it had, so all routes of a doubtful node become the last choice. Without gossip, a speaker knows
-// only its own signs. Over layer 2, only NetworkUnavailable then counts. Over BGP, so does a proxy
-// or a pod network that has worked and has failed.
+// only its own signs. Over layer 2, only NetworkUnavailable then counts. Over BGP, so do a proxy,
+// its rules and a pod network that have worked and have failed.
 //
 // # Files
 //
@@ -66,6 +67,7 @@
 //     delete the address from its ARP or neighbor cache. Services with externalTrafficPolicy: Local
 //     do not suffer.
 //   - A missing route to the pods of one node counts after 5 s.
+//   - Lost rules move nothing while a speaker runs that does not check them. They are reported.
 //   - Beside MetalLB's speakers, only NetworkUnavailable counts over layer 2.
 //   - A BGP route that is the last choice has the community GRACEFUL_SHUTDOWN, the origin
 //     INCOMPLETE, a longer path than any asPathPrepend gives, and for internal routers the local

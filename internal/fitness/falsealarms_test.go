@@ -100,3 +100,34 @@ func TestOlderProgramsGetTheWorseFamilyThatHasWorked(t *testing.T) {
 		}
 	}
 }
+
+func TestLostRules(t *testing.T) {
+	const works, failed, silent = fitness.Works, fitness.Failed, fitness.Silent
+	for name, c := range map[string]struct {
+		a, others fitness.Evidence
+		want      string
+	}{
+		"on one node":                 {failed, works, "unfit fit fit"},
+		"on all nodes":                {failed, failed, "fit fit fit"},
+		"the others notice it later":  {failed, fitness.Faltering, "fit fit fit"},
+		"the others recover first":    {failed, fitness.Recovered, "fit fit fit"},
+		"one node has another proxy":  {silent, works, "fit fit fit"},
+		"the others have another one": {failed, silent, "fit fit fit"},
+	} {
+		a, others := fitness.Node{Signs: healthy}, fitness.Node{Signs: healthy}
+		a.Rules.IPv4 = c.a
+		others.Rules.IPv4 = c.others
+		nodes := fitness.Nodes{"a": a, "b": others, "c": others}
+		d := fitness.Demand{Endpoints: pods("abc")}
+		if got := grades(nodes, d); got != c.want {
+			t.Errorf("%s: the grades are %s, want %s", name, got, c.want)
+		}
+		lost := c.a == failed
+		if harm := nodes.Harm("a", d, nil); harm.Total != lost {
+			t.Errorf("%s: the harm is %+v", name, harm)
+		}
+		if findings := nodes.Findings("a"); (len(findings) > 0) != lost {
+			t.Errorf("%s: the findings are %v", name, findings)
+		}
+	}
+}

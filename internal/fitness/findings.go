@@ -22,6 +22,15 @@ func proxyText(s Signs) string {
 	return "kube-proxy has failed"
 }
 
+// rulesText names the IP family if the other one works.
+func rulesText(s Signs) string {
+	const text = "it has lost the rules of kube-proxy"
+	if s.Rules.IPv4.IsGood() || s.Rules.IPv6.IsGood() {
+		return text + onlyIn(s.lostRules())
+	}
+	return text
+}
+
 func podNetworkText(e Evidence) string {
 	switch e {
 	case LacksPodRoutes:
@@ -60,7 +69,10 @@ func (nodes Nodes) Findings(name lb.NodeName) (out []Finding) {
 	if n.Frozen {
 		out = append(out, Finding{lb.NodeFrozen, frozen})
 	}
-	if nodes.shows(name, proxyOf) || n.Proxy.IsBad() && n.ProxyStalled.Has(true) {
+	switch {
+	case n.Rules.Has(Failed):
+		out = append(out, Finding{lb.ProxyFailed, rulesText(n.Signs)})
+	case nodes.shows(name, proxyOf), n.Proxy.IsBad() && n.ProxyStalled.Has(true):
 		out = append(out, Finding{lb.ProxyFailed, proxyText(n.Signs)})
 	}
 	if n.API.IsBad() {

@@ -1,6 +1,10 @@
 package fitness
 
-import "github.com/herald-lb/herald/internal/lb"
+import (
+	"slices"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
 
 // Harm says why new connections through a node fail, whether or not another node is better. The
 // zero value means that nothing shows that.
@@ -17,13 +21,15 @@ const DeadText = "it does not answer the other nodes"
 
 // Harm returns what the clients of a node suffer. The caller says which nodes are dead. A check
 // that has never worked proves no harm, and neither does one that works on no node: a health port
-// may have moved, or a firewall may drop the check.
+// may have moved, or a firewall may drop the check. Lost rules have no such explanation.
 func (nodes Nodes) Harm(name lb.NodeName, d Demand, dead map[lb.NodeName]bool) Harm {
 	n := nodes[name]
 	harm := nodes.harmOnTheWay(name, d, dead)
 	ipv6 := d.isIPv6()
 	proxyFails := n.proxyIn(ipv6) == Failed && (n.ProxyStalled.of(ipv6) || nodes.workAnywhere(proxyOf))
 	switch {
+	case n.lostRules().of(ipv6):
+		return Harm{Finding: Finding{lb.ProxyFailed, rulesText(n.Signs)}, Node: name, Total: true}
 	case harm.Reason != "":
 		return harm
 	case proxyFails && d.outdates(name, n.ProxyKnownUntil):
@@ -78,5 +84,6 @@ func (nodes Nodes) harmOnTheWay(name lb.NodeName, d Demand, dead map[lb.NodeName
 // nodes waits for that, so that it does not flap.
 func (n Node) IsSteady() bool {
 	changes := func(e Evidence) bool { return e == Faltering || e == Recovered }
-	return !changes(n.Proxy) && !changes(n.API) && !changes(n.PodNetwork.IPv4) && !changes(n.PodNetwork.IPv6)
+	all := []Evidence{n.Proxy, n.API, n.Rules.IPv4, n.Rules.IPv6, n.PodNetwork.IPv4, n.PodNetwork.IPv6}
+	return !slices.ContainsFunc(all, changes)
 }

@@ -16,7 +16,7 @@ const (
 	apiLag   = 3 * time.Second
 	// stallLag replaces proxyLag for a proxy that calls itself stalled. kube-proxy does that when a
 	// change has waited for twice its sync period, 60 s by default (Health in
-	// k8s.io/kubernetes/pkg/proxy/healthcheck). A speaker asks it every 10 s.
+	// k8s.io/kubernetes/pkg/proxy/healthcheck). A speaker asks it every 5 s.
 	stallLag = 75 * time.Second
 	// firstCheckTime is how long a speaker that continues may need to check the proxy again.
 	firstCheckTime = 2 * time.Second
@@ -56,7 +56,7 @@ func AddressOf(addresses []netip.Addr) (first ByFamily[netip.Addr]) {
 // IsSuspect reports whether anything may count against the node.
 func (n Node) IsSuspect() bool {
 	badSign := n.Proxy.IsBad() || n.API.IsBad() || n.PodNetwork.IPv4.IsBad() || n.PodNetwork.IPv6.IsBad()
-	return badSign || n.namesMissingRoutes() || n.NetworkUnavailable || n.Frozen
+	return badSign || n.Rules.Has(Failed) || n.namesMissingRoutes() || n.NetworkUnavailable || n.Frozen
 }
 
 // Record follows one node for one observer. It counts from what the observer has seen, so no clocks

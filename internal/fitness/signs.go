@@ -10,6 +10,9 @@ type Signs struct {
 	// ProxyStalled has the IP families for which the proxy itself says that it cannot write its
 	// rules. The check then fails, too.
 	ProxyStalled ByFamily[bool]
+	// Rules says whether the node translates the addresses of Services. Silent is no bad sign here:
+	// a replacement of kube-proxy translates where the check cannot see it.
+	Rules ByFamily[Evidence]
 	// API is the speaker's connection to the API server. A proxy beside a speaker that has lost it
 	// probably learns of no change either.
 	API Evidence
@@ -54,6 +57,11 @@ func (s Signs) proxyIn(ipv6 bool) Evidence {
 	return s.Proxy
 }
 
+// lostRules returns the IP families in which the node has had kube-proxy's rules, and has lost them.
+func (s Signs) lostRules() ByFamily[bool] {
+	return ByFamily[bool]{IPv4: s.Rules.IPv4 == Failed, IPv6: s.Rules.IPv6 == Failed}
+}
+
 // OnlyBad returns what the signs of a node still show when they are out of date. The API server is
 // left out, because other speakers tell of that.
 func (s Signs) OnlyBad() Signs {
@@ -65,6 +73,7 @@ func (s Signs) OnlyBad() Signs {
 	}
 	pods := ByFamily[Evidence]{ifBad(s.PodNetwork.IPv4), ifBad(s.PodNetwork.IPv6)}
 	bad := Signs{Proxy: ifBad(s.Proxy), ProxyStalled: s.ProxyStalled, PodNetwork: pods}
+	bad.Rules = ByFamily[Evidence]{ifBad(s.Rules.IPv4), ifBad(s.Rules.IPv6)}
 	if s.namesMissingRoutes() {
 		bad.Routes = s.Routes
 	}

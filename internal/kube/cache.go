@@ -163,9 +163,10 @@ func stripForSpeaker(obj any) (any, error) {
 	return stripEndpoints(obj)
 }
 
-// stripService keeps only the fields that decide which node announces a Service, and whose pings it
-// answers. It drops all other annotations, because kubectl's last-applied annotation is as large as
-// the object. Of the conditions, it keeps the records that a speaker reads.
+// stripService keeps only the fields that decide which node announces a Service, whose pings it
+// answers, and how it checks kube-proxy's rules. It drops all other annotations, because kubectl's
+// last-applied annotation is as large as the object. Of the conditions, it keeps the records that a
+// speaker reads.
 func stripService(obj any) (any, error) {
 	if o, ok := obj.(*corev1.Service); ok {
 		maps.DeleteFunc(o.Annotations, func(name, _ string) bool {
@@ -179,7 +180,7 @@ func stripService(obj any) (any, error) {
 		o.Spec = corev1.ServiceSpec{
 			Type: o.Spec.Type, LoadBalancerClass: o.Spec.LoadBalancerClass, ExternalTrafficPolicy: o.Spec.ExternalTrafficPolicy,
 			HealthCheckNodePort: o.Spec.HealthCheckNodePort, TrafficDistribution: o.Spec.TrafficDistribution, Ports: o.Spec.Ports,
-			LoadBalancerSourceRanges: o.Spec.LoadBalancerSourceRanges,
+			LoadBalancerSourceRanges: o.Spec.LoadBalancerSourceRanges, ClusterIPs: o.Spec.ClusterIPs,
 		}
 	}
 	return strip(obj)

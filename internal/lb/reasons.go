@@ -249,7 +249,11 @@ var takeoverReasons = ReasonGroup{
 		{MemberDead, "The speaker of the previous owner, or its node, stopped answering.", "Check that node."},
 		{MemberLeft, "The speaker of the previous owner was stopped normally.", nothingToDo},
 		{NoUsableLink, "The previous owner has no usable network interface for the address.", "Check the cables and the state of the interfaces on that node."},
-		{ProxyFailed, "The health check of kube-proxy fails on the node, so it may forward to Pods that are gone.", "Check kube-proxy on that node."},
+		{
+			ProxyFailed, "The health check of kube-proxy fails on the node, so it may forward to Pods that are gone; " +
+				"or the node has lost the rules of kube-proxy, as after a reload of its firewall.",
+			"Check kube-proxy on that node, and restart it if its rules are lost.",
+		},
 		{
 			APIServerLost, "The node has lost the API server, so its kube-proxy may forward to Pods that are gone.",
 			"Check the route and the firewall between that node and the API server.",

@@ -78,6 +78,9 @@ const LastAddressesAnnotation = "herald-lb.io/last-addresses"
 // DisplacedAddressesAnnotation holds [Service.Displaced].
 const DisplacedAddressesAnnotation = "herald-lb.io/displaced-addresses"
 
+// ProxyNameLabel makes kube-proxy ignore a Service, whatever its value.
+const ProxyNameLabel = "service.kubernetes.io/service-proxy-name"
+
 // Holds reports whether the Service has addresses, or ports on the addresses of nodes.
 func (s Service) Holds() bool { return len(s.Addresses) > 0 || s.OnNodes }
 

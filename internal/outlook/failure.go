@@ -121,6 +121,7 @@ func (s Survey) harm(svc plan.ServiceEndpoints, entrances []Entrance) (Failure, 
 func (s Survey) mayBeOutOfReach(e lb.Endpoint) bool {
 	n := s.Known[e.Node]
 	n.Proxy, n.API = fitness.Unchecked, fitness.Unchecked
+	n.Rules = fitness.Both(fitness.Unchecked)
 	return s.Dead[e.Node] || n.IsSuspect()
 }
 

@@ -187,6 +187,8 @@ func decodeSigns(in *v1beta1.SignsReport) fitness.Signs {
 	s := fitness.Signs{Proxy: fitness.Evidence(in.Proxy), API: fitness.Evidence(in.APIServer)}
 	s.ProxyStalled.IPv4 = in.ProxyStalledIPv4
 	s.ProxyStalled.IPv6 = in.ProxyStalledIPv6
+	s.Rules.IPv4 = fitness.Evidence(in.RulesIPv4)
+	s.Rules.IPv6 = fitness.Evidence(in.RulesIPv6)
 	s.PodNetwork.IPv4 = fitness.Evidence(in.PodNetworkIPv4)
 	s.PodNetwork.IPv6 = fitness.Evidence(in.PodNetworkIPv6)
 	if s.PodNetwork == fitness.Both(fitness.Unchecked) { // stored by an earlier release

@@ -45,6 +45,7 @@ func Encode(n Node, pod string) *v1beta1.NodeReport {
 	if s := n.Signs; s != (fitness.Signs{}) {
 		out.Signs = &v1beta1.SignsReport{
 			Proxy: encodeName(s.Proxy), ProxyStalledIPv4: s.ProxyStalled.IPv4, ProxyStalledIPv6: s.ProxyStalled.IPv6,
+			RulesIPv4: encodeName(s.Rules.IPv4), RulesIPv6: encodeName(s.Rules.IPv6),
 			APIServer:  encodeName(s.API),
 			PodNetwork: encodeName(s.AnyPodNetwork()), PodNetworkIPv4: encodeName(s.PodNetwork.IPv4), PodNetworkIPv6: encodeName(s.PodNetwork.IPv6),
 			PodRoutesIPv4: encodeRoutes(s.Routes.IPv4), PodRoutesIPv6: encodeRoutes(s.Routes.IPv6),

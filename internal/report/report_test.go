@@ -115,6 +115,7 @@ func TestReportsSurvive(t *testing.T) {
 		{SecondChance: &lb.SecondChance{State: lb.SecondChanceOff}},
 		{Filter: &lb.FilterStatus{State: "aStateOfALaterVersion"}},
 		{Signs: fitness.Signs{ProxyStalled: fitness.ByFamily[bool]{IPv6: true}, PodNetwork: fitness.ByFamily[fitness.Evidence]{IPv4: fitness.Works, IPv6: fitness.Failed}}},
+		{Signs: fitness.Signs{Rules: fitness.ByFamily[fitness.Evidence]{IPv4: fitness.Works, IPv6: fitness.Failed}}},
 		{Signs: fitness.Signs{Routes: fitness.ByFamily[fitness.Routes]{
 			IPv4: fitness.Routes{Kind: fitness.Tunneled}, IPv6: fitness.Routes{Missing: fitness.NodeSetOf("b", "c")},
 		}}},

@@ -31,7 +31,7 @@ var conditions = table{
 	{"ConfigurationState `speaker-NODE`", code(string(lb.Connected)), "The node can announce addresses in the networks that the message lists."},
 	{
 		"ConfigurationState `speaker-NODE`", code(string(lb.ProxyFailed)),
-		"The health check of kube-proxy on the node has failed. The condition exists only in this case.",
+		"The health check of kube-proxy on the node has failed, or its rules are lost. The condition exists only in this case.",
 	},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.PodNetworkFailed)), "The check of the pod network fails. The condition exists only in this case."},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.Checks)), "The message has the results of the checks of kube-proxy, the API server and the pod network."},

@@ -607,6 +607,15 @@ spec:
                       proxyStalledIPv6:
                         description: ProxyStalledIPv6 means the same for IPv6.
                         type: boolean
+                      rulesIPv4:
+                        description: RulesIPv4 says whether the node translates the
+                          IPv4 addresses of Services, as kube-proxy's rules do.
+                        maxLength: 253
+                        type: string
+                      rulesIPv6:
+                        description: RulesIPv6 is the same for IPv6.
+                        maxLength: 253
+                        type: string
                     type: object
                   silences:
                     description: Silences lists the other nodes that have stopped

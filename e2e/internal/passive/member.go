@@ -16,8 +16,8 @@ import (
 
 const (
 	// The signs of a node with direct IPv4 routes to pods. The first letter is about kube-proxy.
-	healthySigns = "wwww--w-d.-."
-	sickSigns    = "fwww--w-d.-."
+	healthySigns = "wwww--w-d.-.w-"
+	sickSigns    = "fwww--w-d.-.w-"
 
 	syncTimeout = 5 * time.Second
 )

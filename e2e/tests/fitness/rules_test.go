@@ -5,10 +5,12 @@ package fitness
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/herald-lb/herald/e2e/internal/herald"
+	"github.com/herald-lb/herald/e2e/internal/probe"
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
@@ -132,4 +134,81 @@ func TestKubeProxyCannotWriteItsRules(t *testing.T) {
 	s.awaitTold("status", string(s.victim)+": kube-proxy cannot write its rules")
 	s.awaitVictimAvoided()
 	c.awaitServed()
+}
+
+const lostRules = ": it has lost the rules of kube-proxy"
+
+// flushRules does what the reload of a firewall does whose file begins with "flush ruleset".
+func (s *site) flushRules(nodes ...lab.Host) {
+	s.t.Helper()
+	s.awaitRulesChecked()
+	for _, node := range nodes {
+		s.must(s.shell(s.ctx, node, "nft flush ruleset"))
+	}
+	s.later(func(ctx context.Context) error {
+		if !s.t.Failed() {
+			return nil
+		}
+		return s.restartProxies(ctx, nodes...)
+	})
+}
+
+func (s *site) awaitRulesChecked() {
+	s.t.Helper()
+	all := strings.TrimSpace(strings.Repeat("works ", len(s.NodeNames())))
+	s.awaitTexts("the checks of the rules", []string{all}, func(ctx context.Context) string {
+		output, _ := s.Kubectl(ctx, "get", "configurationstates.metallb.io", "--namespace", herald.Namespace,
+			"--output", "jsonpath={.items[*].status.node.signs.rulesIPv4}").CombinedOutput()
+		return string(output)
+	})
+}
+
+func (s *site) restartProxies(ctx context.Context, nodes ...lab.Host) (err error) {
+	for _, node := range nodes {
+		err = errors.Join(err, s.StopProxy(ctx, node), s.StartProxy(node))
+	}
+	return err
+}
+
+func TestANodeLosesTheRulesOfKubeProxy(t *testing.T) {
+	s := newSite(t, cluster, "flushed")
+	s.addPods(s.NodeNames()...)
+	s.exposeOnAll()
+	c := s.startClients()
+
+	s.flushRules(s.victim)
+	flushed := time.Now()
+	s.awaitOwner(herald.Only(herald.Ranking(s.onLAN, s.others)[0]))
+	s.awaitNodes("the route", s.nextHops, s.others)
+	s.checkTime("the address and the route left", flushed)
+	s.awaitAnswers(map[string]*probe.Probe{layer2: c.fresh[layer2], bgp: c.fresh[bgp]})
+	s.awaitTold("status", string(s.victim)+lostRules, "restart it", problem)
+	s.awaitTold("doctor", string(s.victim)+lostRules, problem)
+	s.awaitTold("why "+s.app+bgp, lostRules)
+	s.awaitCondition(pool, "True ", "left out: "+string(s.victim))
+	c.awaitServed()
+
+	s.must(s.restartProxies(s.ctx, s.victim))
+	s.awaitServedBy(s.NodeNames()...)
+	s.awaitTold("status", "No problem found.")
+}
+
+func TestAllNodesLoseTheRulesOfKubeProxy(t *testing.T) {
+	s := newSite(t, cluster, "all-flushed")
+	s.addPods(s.NodeNames()...)
+	s.exposeOnAll()
+	c := s.startClients()
+
+	s.flushRules(s.NodeNames()...)
+	for _, service := range []string{layer2, bgp} {
+		s.awaitCondition(service, "False ", "connections fail", lostRules)
+	}
+	s.awaitTold("status", lostRules, problem)
+	time.Sleep(6 * time.Second) // the last node notices the fault
+	s.awaitOwner(herald.Only(s.victim))
+	c.checkNoneBroken()
+
+	s.must(s.restartProxies(s.ctx, s.NodeNames()...))
+	c.awaitServed()
+	s.awaitAnnounced()
 }

@@ -145,6 +145,7 @@ func (g *Grader) observeAll(v *liveness.View) {
 	withoutRoutes := slices.ContainsFunc(v.Others, ranksWithoutRoutes)
 	// Without gossip, the others would not know why this node leaves an address to them.
 	allKnowRoutes := v.Gossips && !slices.ContainsFunc(v.Others, ignoresMissingRoutes)
+	withoutRules := slices.ContainsFunc(v.Others, ranksWithoutRules)
 	named := func(digest string) lb.NodeName { return g.names[digest] }
 	for n := range v.All {
 		frozen := n != v.Self && g.updateFreeze(n)
@@ -157,6 +158,9 @@ func (g *Grader) observeAll(v *liveness.View) {
 		signs := SignsOf(n.Signs)
 		if withoutRoutes {
 			signs = signs.WithoutRoutes()
+		}
+		if withoutRules {
+			signs.Rules = fitness.Both(fitness.Unchecked)
 		}
 		if allKnowRoutes {
 			signs.Routes = routesOf(n.Signs, named)
@@ -171,6 +175,11 @@ func (g *Grader) observeAll(v *liveness.View) {
 // does. All speakers have to elect as it does.
 func ranksWithoutRoutes(n *liveness.Node) bool {
 	return n.Alive && n.Forwards && !n.FormerSigns && !hasRoutes(n.Signs)
+}
+
+// ranksWithoutRules is the same for the rules of kube-proxy.
+func ranksWithoutRules(n *liveness.Node) bool {
+	return n.Alive && n.Forwards && !n.FormerSigns && rulesLetters(n.Signs) == ""
 }
 
 func (g *Grader) recordOf(name lb.NodeName) *fitness.Record {

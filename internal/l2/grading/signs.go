@@ -59,6 +59,8 @@ func (g *Grader) Inherit(now liveness.Time, former string) {
 // heritable has the checks whose evidence a speaker inherits.
 var heritable = [...]func(*fitness.Signs) *fitness.Evidence{
 	func(s *fitness.Signs) *fitness.Evidence { return &s.Proxy },
+	func(s *fitness.Signs) *fitness.Evidence { return &s.Rules.IPv4 },
+	func(s *fitness.Signs) *fitness.Evidence { return &s.Rules.IPv6 },
 	func(s *fitness.Signs) *fitness.Evidence { return &s.PodNetwork.IPv4 },
 	func(s *fitness.Signs) *fitness.Evidence { return &s.PodNetwork.IPv6 },
 }

@@ -51,7 +51,8 @@ func TextOf(s fitness.Signs) string {
 		stalledLetter:       stalledLetters[slices.Index(allStalled[:], s.ProxyStalled)],
 		ipv4RoutesLetter:    letterOf(s.PodNetwork.IPv4),
 		ipv6RoutesLetter:    letterOf(s.PodNetwork.IPv6),
-	}) + textOfRoutes(s.Routes.IPv4) + textOfRoutes(s.Routes.IPv6)
+	}) + textOfRoutes(s.Routes.IPv4) + textOfRoutes(s.Routes.IPv6) +
+		string([]byte{letterOf(s.Rules.IPv4), letterOf(s.Rules.IPv6)})
 }
 
 // SignsOf reads a text. It ignores letters and checks that this release does not know.
@@ -67,7 +68,17 @@ func SignsOf(text string) fitness.Signs {
 		s.PodNetwork.IPv4 = evidenceAt(text, ipv4RoutesLetter)
 		s.PodNetwork.IPv6 = evidenceAt(text, ipv6RoutesLetter)
 	}
+	s.Rules.IPv4 = evidenceAt(rulesLetters(text), 0)
+	s.Rules.IPv6 = evidenceAt(rulesLetters(text), 1)
 	return s
+}
+
+// rulesLetters returns what follows the routes of both IP families. Speakers that do not check the
+// rules send nothing there, and ignore it.
+func rulesLetters(text string) string {
+	_, afterIPv4, _ := strings.Cut(text, routesEnd)
+	_, afterIPv6, _ := strings.Cut(afterIPv4, routesEnd)
+	return afterIPv6
 }
 
 func hasRoutes(text string) bool { return len(text) > ipv6RoutesLetter }

@@ -291,7 +291,10 @@ func (r *Reporter) reportNode(s ownership.Status) {
 		n.Signs = s.Signs
 		n.WithoutAPI = s.WithoutAPI
 	})
-	r.ReportNodeProblems(lb.ProxyFailed, only(s.Signs.Proxy == fitness.Failed, "the health check of kube-proxy fails"))
+	r.ReportNodeProblems(lb.ProxyFailed, slices.Concat(
+		only(s.Signs.Proxy == fitness.Failed, "the health check of kube-proxy fails"),
+		only(s.Signs.Rules.Has(fitness.Failed), "the node has lost the rules of kube-proxy: restart kube-proxy"),
+	))
 	r.ReportNodeProblems(lb.PodNetworkFailed, only(s.Signs.PodNetwork.Has(fitness.Failed), "the check of the pod network fails"))
 	r.ReportNodeProblems(lb.NetworksLost, links.DescribeLost())
 	var omitted []string

@@ -131,6 +131,9 @@ func assumedElsewhere(own fitness.Signs) (others fitness.Signs) {
 	if own.Proxy == fitness.Failed {
 		others.Proxy = fitness.Works
 	}
+	if own.Rules.Has(fitness.Failed) {
+		others.Rules = fitness.Both(fitness.Works)
+	}
 	if own.PodNetwork.Has(fitness.Failed) {
 		others.PodNetwork = fitness.Both(fitness.Works)
 	}

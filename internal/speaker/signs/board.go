@@ -31,6 +31,12 @@ func (b *Board) SetProxy(e fitness.Evidence, stalled fitness.ByFamily[bool]) {
 	})
 }
 
+// SetRules takes the evidence about the translation of the addresses of Services.
+func (b *Board) SetRules(e fitness.ByFamily[fitness.Evidence]) {
+	b.set("rules of kube-proxy, IPv4", e.IPv4, func(s *fitness.Signs) { s.Rules.IPv4 = e.IPv4 })
+	b.set("rules of kube-proxy, IPv6", e.IPv6, func(s *fitness.Signs) { s.Rules.IPv6 = e.IPv6 })
+}
+
 // SetAPI takes the evidence about the connection to the API server.
 func (b *Board) SetAPI(e fitness.Evidence) {
 	b.set("API server", e, func(s *fitness.Signs) { s.API = e })

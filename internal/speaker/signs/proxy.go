@@ -12,9 +12,9 @@ const (
 	// proxyPatience covers an ordinary restart of kube-proxy. Its rules stay in the kernel meanwhile.
 	proxyPatience = 5 * time.Second
 	// shortestProxyPause and longestProxyPause limit the pause between two requests. The longest
-	// one applies at rest.
+	// one applies at rest. With rulesPatience, it lets a loss of the rules show within 15 s.
 	shortestProxyPause = 250 * time.Millisecond
-	longestProxyPause  = 10 * time.Second
+	longestProxyPause  = 5 * time.Second
 	// A proxy that worked falters if it does not answer within promptAnswer. From then on, a slow
 	// answer is good enough.
 	promptAnswer = 500 * time.Millisecond
@@ -29,6 +29,7 @@ const (
 // but cannot write its rules says so only a minute later.
 type Proxy struct {
 	client proxyClient
+	rules  *Rules
 	report func(fitness.Evidence, fitness.ByFamily[bool])
 	doubt  wake.Signal
 }
@@ -41,14 +42,18 @@ type proxyClient interface {
 }
 
 // NewProxy returns a Proxy that passes on the evidence after each request, with the IP families for
-// which the proxy calls itself stalled.
-func NewProxy(report func(fitness.Evidence, fitness.ByFamily[bool])) *Proxy {
+// which the proxy calls itself stalled. It checks the rules at the same moments.
+func NewProxy(report func(fitness.Evidence, fitness.ByFamily[bool]), rules *Rules) *Proxy {
 	doubt := wake.New()
-	return &Proxy{client: newHTTPProxy(healthAddresses, metricsServer, doubt.Notify), report: report, doubt: doubt}
+	client := newHTTPProxy(healthAddresses, metricsServer, doubt.Notify)
+	return &Proxy{client: client, rules: rules, report: report, doubt: doubt}
 }
 
 // ServiceChanged says that the proxy has rules to write. It does not block.
-func (p *Proxy) ServiceChanged() { p.doubt.Notify() }
+func (p *Proxy) ServiceChanged() {
+	p.rules.changed.Store(true)
+	p.doubt.Notify()
+}
 
 // Start checks until ctx ends.
 func (p *Proxy) Start(ctx context.Context) error {
@@ -68,6 +73,10 @@ func (p *Proxy) Start(ctx context.Context) error {
 			lastWorked = time.Now()
 		} else { // a proxy that has been away for long has probably been removed
 			pause = min(time.Since(lastWorked)/20, longestProxyPause)
+		}
+		rulesFalter := p.rules.check(ctx, time.Since(started))
+		if rulesFalter {
+			pause = shortestProxyPause
 		}
 		p.wait(ctx, pause)
 	}

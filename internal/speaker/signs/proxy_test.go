@@ -66,7 +66,7 @@ func (f *fakeProxy) close()                          {}
 
 func startProxy(t *testing.T, f *fakeProxy) (*Proxy, *history) {
 	h := &history{}
-	p := &Proxy{client: f, report: func(e fitness.Evidence, _ fitness.ByFamily[bool]) { h.add(e) }, doubt: wake.New()}
+	p := &Proxy{client: f, rules: noRules(), report: func(e fitness.Evidence, _ fitness.ByFamily[bool]) { h.add(e) }, doubt: wake.New()}
 	go func() { _ = p.Start(t.Context()) }()
 	return p, h
 }
@@ -77,7 +77,7 @@ func TestAProxyThatStopsFailsAndComesBackWithItsRules(t *testing.T) {
 		p, h := startProxy(t, f)
 		h.after(t, 0, works)
 		h.after(t, time.Minute+time.Second, works)
-		if n := f.requests.Load(); n > 7 {
+		if n := f.requests.Load(); n > 13 {
 			t.Errorf("%d requests in a minute at rest", n)
 		}
 		f.stopped.Store(true)
@@ -128,7 +128,7 @@ func TestAProxyWithoutAHealthPortIsSilentAndRarelyAsked(t *testing.T) {
 		h.after(t, time.Hour, silent)
 		f.requests.Store(0)
 		h.after(t, time.Minute, silent)
-		if n := f.requests.Load(); n > 6 {
+		if n := f.requests.Load(); n > 12 {
 			t.Errorf("%d requests in a minute", n)
 		}
 	})
