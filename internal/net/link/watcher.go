@@ -59,7 +59,8 @@ func (w *Watcher) RefreshServiceLinks(ctx context.Context) {
 	}
 }
 
-// Changed signals when the usable links change. A link is usable if addresses can be announced on it.
+// Changed signals when the usable links change, or a disconnected link goes away. A link is usable
+// if addresses can be announced on it.
 func (w *Watcher) Changed() <-chan struct{} { return w.changed }
 
 // Ready reports whether the links have been read.
@@ -122,7 +123,7 @@ func (w *Watcher) watch(ctx context.Context) error {
 	}
 }
 
-// update reads all links, and signals if the usable links have changed.
+// update reads all links, and signals the changes that [Watcher.Changed] names.
 func (w *Watcher) update(ctx context.Context) error {
 	w.updating.Lock()
 	defer w.updating.Unlock()
@@ -134,7 +135,8 @@ func (w *Watcher) update(ctx context.Context) error {
 	before := w.Links()
 	after := snapshot(links, addrs, w.exclude)
 	w.links.Store(&after)
-	if first || !slices.EqualFunc(usable(before), usable(after), lb.Link.Equal) {
+	usableChanged := !slices.EqualFunc(usable(before), usable(after), lb.Link.Equal)
+	if first || usableChanged || disconnectedWentAway(before, after) {
 		w.changed.Notify()
 	}
 	w.logChanges(before, after)
@@ -191,6 +193,15 @@ func list() ([]netlink.Link, []netlink.Addr, error) {
 // out the many unusable links that come and go with pods.
 func usable(links []lb.Link) []lb.Link {
 	return slices.DeleteFunc(slices.Clone(links), func(l lb.Link) bool { return !l.ARP && !l.NDP && !l.BondPort })
+}
+
+// disconnectedWentAway reports whether a disconnected link was deleted, renamed, or made a port of
+// another link. A speaker reports such a link as lost until it learns of that.
+func disconnectedWentAway(before, after []lb.Link) bool {
+	return slices.ContainsFunc(before, func(was lb.Link) bool {
+		remains := func(l lb.Link) bool { return l.Name == was.Name && l.Disconnected() }
+		return was.Disconnected() && !slices.ContainsFunc(after, remains)
+	})
 }
 
 // logChanges logs changes of usable links at level info. It logs changes of other links, such as

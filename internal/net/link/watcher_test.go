@@ -3,6 +3,7 @@ package link
 import (
 	"context"
 	"errors"
+	"regexp"
 	"testing"
 	"testing/synctest"
 
@@ -68,5 +69,42 @@ func TestRetryOfListEndsWithContext(t *testing.T) {
 	w.list = fakeList(&calls, netlink.ErrDumpInterrupted)
 	if err := w.update(ctx); !errors.Is(err, context.Canceled) || w.Ready() {
 		t.Errorf("got error %v, ready: %t", err, w.Ready())
+	}
+}
+
+func TestTheEndOfADisconnectedLinkIsSignaled(t *testing.T) {
+	link := func(name string, flags uint32, master int) []netlink.Link {
+		return []netlink.Link{&netlink.Device{LinkAttrs: netlink.LinkAttrs{
+			Index: 2, Name: name, HardwareAddr: testMAC, RawFlags: flags, EncapType: "ether",
+			MasterIndex: master,
+		}}}
+	}
+	unplugged := link("usb0", unix.IFF_UP, 0)
+	for name, c := range map[string]struct {
+		before, after []netlink.Link
+		signals       bool
+	}{
+		"deleted without carrier":  {unplugged, nil, true},
+		"deleted while it is down": {link("usb0", 0, 0), nil, true},
+		"renamed":                  {link("usb0", 0, 0), link("usb1", 0, 0), true},
+		"made a port of a bridge":  {unplugged, link("usb0", unix.IFF_UP, 9), true},
+		"unchanged":                {unplugged, unplugged, false},
+		"the link of a pod":        {link("veth1", unix.IFF_UP, 0), nil, false},
+	} {
+		w := New(log.NewNopLogger(), []*regexp.Regexp{regexp.MustCompile("^veth")})
+		signaled := false
+		for _, links := range [][]netlink.Link{c.before, c.after} {
+			w.list = func() ([]netlink.Link, []netlink.Addr, error) { return links, nil, nil }
+			if err := w.update(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			signaled = len(w.changed) > 0
+			if signaled {
+				<-w.Changed()
+			}
+		}
+		if signaled != c.signals {
+			t.Errorf("%s: signaled: %t, want %t", name, signaled, c.signals)
+		}
 	}
 }
