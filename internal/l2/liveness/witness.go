@@ -85,9 +85,14 @@ func (t *Tracker) updateCredibility() {
 	if !linkWorks || t.halfFailed(t.justFailed) {
 		c.witnessSince = Never
 	}
+	// A node that was off long before a gap says nothing about this node's link.
+	gapBegan := cmp.Or(c.gapSince, t.now)
+	failedWithGap := func(n *node) bool {
+		return n.gossipPath.stillDown() && gapBegan < n.gossipPath.failedAt+reportTime
+	}
 	switch {
-	case !linkWorks || t.halfFailed(func(n *node) bool { return n.gossipPath.stillDown() }):
-		c.gapSince = cmp.Or(c.gapSince, t.now)
+	case !linkWorks || t.halfFailed(failedWithGap):
+		c.gapSince = gapBegan
 	case c.gapSince != 0:
 		wait := holdDownTime
 		if t.now >= c.gapSince+longGap {

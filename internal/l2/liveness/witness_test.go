@@ -165,3 +165,27 @@ func TestShortGapsInATunnelPreventNoReport(t *testing.T) {
 		})
 	}
 }
+
+// Node b dies during a gap of 2 s on this node's link.
+func TestDoubtEndsBesideANodeThatIsOff(t *testing.T) {
+	b, c, d := ip("10.0.0.2"), ip("10.0.0.3"), ip("10.0.0.4")
+	f := threeNodes(member("d", "10.0.0.4/16"))
+	cluster := pool
+	cluster.Nodes = []lb.Node{{Name: "a"}, {Name: "b"}, {Name: "c"}, {Name: "d"}}
+	f.silent = []netip.Addr{d}
+	f.step(cluster)
+	f.pass(time.Second)
+	f.step(Gone{Name: "d"})
+	f.pass(5 * time.Minute)
+
+	f.silent = []netip.Addr{b, c, d}
+	f.pass(time.Second)
+	f.step(Gone{Name: "b"}, Gone{Name: "c"})
+	f.pass(time.Second)
+	f.silent = []netip.Addr{b, d}
+	f.step(member("c", "10.0.0.3/16"))
+	f.pass(10 * time.Second)
+	if got := f.Status().Silences; len(got) != 1 || got[0].Node != "b" {
+		t.Errorf("reported %v, want b; notes: %v", got, f.notes)
+	}
+}
