@@ -109,6 +109,14 @@ type NodeReport struct {
 	// +listType=atomic
 	Silences []SilenceReport `json:"silences,omitempty"`
 
+	// LossyPaths lists the paths to other nodes that steadily lose some pings. The fault may be at
+	// either end.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=128
+	// +listType=atomic
+	LossyPaths []LossyPathReport `json:"lossyPaths,omitempty"`
+
 	// Filter says whether the node can keep clients away from the pods of a dead node. It is absent
 	// while the speaker starts, and before version 5.
 	//
@@ -363,6 +371,20 @@ type SilenceReport struct {
 	//
 	// +optional
 	Over bool `json:"over,omitempty"`
+}
+
+// LossyPathReport is a path to another node that steadily loses some pings.
+type LossyPathReport struct {
+	// Node is the name of the other node.
+	//
+	// +kubebuilder:validation:MaxLength=253
+	Node string `json:"node"`
+
+	// Interface is the network interface of the reporting node. It is absent for a tunnel.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=253
+	Interface string `json:"interface,omitempty"`
 }
 
 // FilterReport is the state of the container "filter" in the speaker's pod.

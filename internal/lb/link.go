@@ -94,5 +94,13 @@ type Neighbor struct {
 	MAC  net.HardwareAddr
 }
 
+// LossyPath is a path to another node that steadily loses some pings. The fault may be at either end.
+type LossyPath struct {
+	// Node is the other node.
+	Node NodeName
+	// Link is the link of this node, or "" for a tunnel.
+	Link string
+}
+
 // IPVSLink is the link to which kube-proxy in IPVS mode adds the addresses of Services.
 const IPVSLink = "kube-ipvs0"

@@ -87,6 +87,9 @@ const NodeDead Reason = "nodeDead"
 // NetworksLost means that links of a speaker's node have no carrier, or reach no other node.
 const NetworksLost Reason = "networksLost"
 
+// PacketLoss means that the pings between a node and the others are steadily lost in part.
+const PacketLoss Reason = "packetLoss"
+
 // ForwardingOff means that the kernel of a speaker's node does not forward packets.
 const ForwardingOff Reason = "forwardingOff"
 
@@ -118,6 +121,7 @@ const (
 	TookOver     Reason = "tookOver"
 	MemberDead   Reason = "memberDead"
 	MemberLeft   Reason = "memberLeft"
+	LinkWasDown  Reason = "linkWasDown"
 	NoUsableLink Reason = "noUsableLink"
 	ProxyFailed  Reason = "kubeProxyFailed"
 )

@@ -247,6 +247,11 @@ var takeoverReasons = ReasonGroup{
 	Reasons: []ReasonInfo{
 		{TookOver, "A node took over an address from another node; the message names the node and the reason.", nothingToDo},
 		{MemberDead, "The speaker of the previous owner, or its node, stopped answering.", "Check that node."},
+		{
+			LinkWasDown, "The new owner's own link was down, and the previous owner has not answered " +
+				"since, as when a switch restarts; the outage counts from the loss of the link.",
+			"Check the switch, and the cable of the new owner.",
+		},
 		{MemberLeft, "The speaker of the previous owner was stopped normally.", nothingToDo},
 		{NoUsableLink, "The previous owner has no usable network interface for the address.", "Check the cables and the state of the interfaces on that node."},
 		{
@@ -373,6 +378,11 @@ var configurationReasons = ReasonGroup{
 		},
 		{Checks, "The message has the results of the speaker's checks: kube-proxy, the API server and the pod network.", nothingToDo},
 		{NetworksLost, "The interfaces in the message have no carrier, or reach no other node.", "Check the cables and the switch ports of that node."},
+		{
+			PacketLoss, "Some pings between the nodes in the message have been lost for 20 s " +
+				"or more, so connections through them may be slow; no address moves for that.",
+			"Check the cable, the switch port, Wi-Fi or VPN there, and whether the link is overloaded.",
+		},
 		{ForwardingOff, "The kernel of the node forwards no packets to pods, because the sysctls in the message are 0.", "Set these sysctls to 1."},
 		{PauseTolerance, "The message tells how long the other nodes wait for this node while it is silent, and where that time comes from.", nothingToDo},
 		{
@@ -392,7 +402,8 @@ var configurationReasons = ReasonGroup{
 		{
 			SpeakersUnreachable,
 			"The speaker cannot reach some other speakers, so several nodes may answer for the same address.",
-			"Allow port 7946, TCP and UDP, between all nodes; if the message names another gossip key, restart the speakers.",
+			"Allow port 7946, TCP and UDP, between all nodes, also with the DSCP class CS6; " +
+				"if the message names another gossip key, restart the speakers.",
 		},
 	},
 }

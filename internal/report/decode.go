@@ -39,6 +39,7 @@ func decodeFields(in *v1beta1.NodeReport) Node {
 		Unforwarded: decodeList(d, "unforwarded", in.Unforwarded, decodeUnforwarded),
 		Gateways:    decodeList(d, "gateways", in.Gateways, lb.ParseAddress),
 		Silences:    decodeList(d, "silences", in.Silences, decodeSilence),
+		LossyPaths:  decodeList(d, "lossyPaths", in.LossyPaths, decodeLossyPath),
 		Conflicts:   decodeList(d, "conflicts", in.Conflicts, decodeConflict),
 	}
 	if in.StartTime != nil {
@@ -165,6 +166,11 @@ func decodeSilence(s v1beta1.SilenceReport) (lb.Silence, bool) {
 	duration := time.Duration(s.Milliseconds) * time.Millisecond
 	overflows := duration.Milliseconds() != s.Milliseconds
 	return lb.Silence{Node: lb.NodeName(s.Node), For: duration, Over: s.Over}, duration >= 0 && !overflows
+}
+
+func decodeLossyPath(p v1beta1.LossyPathReport) (lb.LossyPath, bool) {
+	node, valid := decodeNodeName(p.Node)
+	return lb.LossyPath{Node: node, Link: p.Interface}, valid
 }
 
 func decodeConflict(c v1beta1.ConflictReport) (lb.Conflict, bool) {

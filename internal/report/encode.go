@@ -33,6 +33,7 @@ func Encode(n Node, pod string) *v1beta1.NodeReport {
 		Unforwarded: encodeList(n.firstOfEachNetwork(n.Unforwarded), maxItems, encodeUnforwarded),
 		Gateways:    encodeList(n.Gateways, maxItems, encodeAddress),
 		Silences:    encodeList(n.Silences, maxSilences, encodeSilence),
+		LossyPaths:  encodeList(n.LossyPaths, maxItems, encodeLossyPath),
 		Conflicts:   encodeList(n.Conflicts, lb.MaxConflicts, encodeConflict),
 	}
 	out.BFDPriorityRefused = n.BFDPriorityRefused
@@ -144,6 +145,10 @@ func encodeSilence(s lb.Silence) v1beta1.SilenceReport {
 		return v1beta1.SilenceReport{Node: encodeName(s.Node), Over: true}
 	}
 	return v1beta1.SilenceReport{Node: encodeName(s.Node), Milliseconds: max(0, s.For.Round(time.Millisecond).Milliseconds())}
+}
+
+func encodeLossyPath(p lb.LossyPath) v1beta1.LossyPathReport {
+	return v1beta1.LossyPathReport{Node: encodeName(p.Node), Interface: encodeName(p.Link)}
 }
 
 func encodeConflict(c lb.Conflict) v1beta1.ConflictReport {

@@ -39,6 +39,7 @@ type Node struct {
 	// PauseTolerance is nil while the speaker starts.
 	PauseTolerance *PauseTolerance
 	Silences       []lb.Silence
+	LossyPaths     []lb.LossyPath
 	// Filter is nil for an older speaker, and while the speaker starts.
 	Filter *lb.FilterStatus
 	// SecondChance is nil for an older speaker, and while the speaker starts.

@@ -163,7 +163,8 @@ var remedies = map[string]string{
 	"MetalLBAddressPoolUsage75Percent": fillingPool,
 	"MetalLBAddressPoolUsage85Percent": fillingPool,
 	"MetalLBAddressPoolUsage95Percent": fillingPool,
-	"MetalLBSpeakersUnreachable": "Permit port 7946, TCP and UDP, between all nodes. " +
+	"MetalLBSpeakersUnreachable": "Permit port 7946, TCP and UDP, between all nodes, " +
+		"also with the DSCP class CS6. " +
 		"See [speakersUnreachable](../troubleshooting/reasons.md#speakersunreachable).",
 	"MetalLBAPIServerAddressUnsafe": "Follow the advice of `kubectl herald doctor`. " +
 		"This alert needs [the metrics of the members](../how-to/api-server-address.md#see-who-owns-the-address).",

@@ -382,6 +382,29 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                     type: object
+                  lossyPaths:
+                    description: |-
+                      LossyPaths lists the paths to other nodes that steadily lose some pings. The fault may be at
+                      either end.
+                    items:
+                      description: LossyPathReport is a path to another node that
+                        steadily loses some pings.
+                      properties:
+                        interface:
+                          description: Interface is the network interface of the reporting
+                            node. It is absent for a tunnel.
+                          maxLength: 253
+                          type: string
+                        node:
+                          description: Node is the name of the other node.
+                          maxLength: 253
+                          type: string
+                      required:
+                      - node
+                      type: object
+                    maxItems: 128
+                    type: array
+                    x-kubernetes-list-type: atomic
                   nodesWithoutAPIServer:
                     description: NodesWithoutAPIServer lists the other nodes whose
                       speakers run, but have lost the API server. Their own reports

@@ -18,6 +18,7 @@ func (e PingNotSent) apply(t *Tracker) {
 		for _, p := range l.paths {
 			if p.outstanding && p.Target == Target(e) {
 				p.outstanding = false
+				p.loss.pings--
 				l.pingNotSent = true
 			}
 		}

@@ -33,6 +33,7 @@
 //	paths.go     Which nodes and hosts are pinged?
 //	rounds.go    Which of them have stopped replying?
 //	tolerance.go How long may a node or its speaker be silent?
+//	loss.go      Which paths steadily lose some pings?
 //	pace.go      How many pings does that need at rest?
 //	arppings.go  How often may a ping be an ARP frame?
 //	speakers.go  Which speakers run?

@@ -66,6 +66,7 @@ func (t *Tracker) updateOthers() {
 		if n.health.equal(before) && t.changes.NewMACs[n.Name] == nil && n.dead == wasDead {
 			continue
 		}
+		t.recordLostMACs(n, before.ForwardsIn, n.health.ForwardsIn)
 		if n.dead != wasDead {
 			t.own.pathsStale = true // hosts may have to be pinged instead
 		}

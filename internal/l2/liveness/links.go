@@ -107,6 +107,8 @@ type ownLinks struct {
 	// silences holds this speaker's reports about other nodes as of the last update, for the
 	// Status.
 	silences []lb.Silence
+	// lossyPaths holds the paths that steadily lose pings as of the last update, for the Status.
+	lossyPaths []lb.LossyPath
 }
 
 // link is a link of this node.
@@ -319,6 +321,10 @@ func (t *Tracker) enter(l *link, next linkState) {
 		l.hadCarrier = true
 	}
 	switch next {
+	case down:
+		for _, p := range l.paths {
+			p.linkDownAt = cmp.Or(p.linkDownAt, t.now)
+		}
 	case blocked:
 		l.until = t.now + blockedTime
 	case recovering:

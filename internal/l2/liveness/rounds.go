@@ -73,6 +73,10 @@ type pingState struct {
 	silentSince Time
 	// pingedAt is when the last ping was sent.
 	pingedAt Time
+	// linkDownAt is when this node's link lost its carrier, or 0 if the path has replied since.
+	linkDownAt Time
+	// loss says whether the path steadily loses some pings.
+	loss lossState
 
 	// indirectPings is the number of pings left for another speaker's suspicion. Each miss uses one
 	// up. A reply, a refutation or a failure ends them.
@@ -214,6 +218,7 @@ func (t *Tracker) ping(l *link, anyLinkSilent bool) {
 			p.everPinged = true
 			p.outstanding = true
 			p.pingedAt = t.now
+			p.loss.pings++
 			t.out.Pings = append(t.out.Pings, p.Target)
 		}
 	}
@@ -267,6 +272,8 @@ func (t *Tracker) handleReply(p *path) {
 	p.outstanding = false
 	p.missed = 0
 	p.silentSince = 0
+	p.linkDownAt = 0
+	p.loss.replies++
 	if n == nil {
 		return
 	}

@@ -42,6 +42,7 @@ func (t *Tracker) updateSelf() {
 	if !now.equal(me.health) {
 		t.out.StatusChanged = true
 		t.changes.Improved = true
+		t.recordLostMACs(me, me.health.ForwardsIn, now.ForwardsIn)
 	}
 	me.health = now
 }

@@ -20,6 +20,8 @@ type Status struct {
 	Omitted []lb.Network
 	// Silences lists the nodes that this speaker has just lost, or has found again.
 	Silences []lb.Silence
+	// LossyPaths lists the paths to other nodes that steadily lose some pings.
+	LossyPaths []lb.LossyPath
 	// Gateways are the default gateways of this node.
 	Gateways []netip.Addr
 	// Pinged means that some other node replies to pings.
@@ -60,12 +62,13 @@ func (d *Detections) add(after time.Duration) {
 // Status returns the current status. The caller must not change it.
 func (t *Tracker) Status() Status {
 	return Status{
-		Started:  t.start.done,
-		Report:   t.me.health.Report,
-		Omitted:  t.own.omitted,
-		Silences: t.own.silences,
-		Gateways: t.own.gateways,
-		Pinged:   slices.ContainsFunc(t.others, func(n *node) bool { return n.gossipPath.replies() }),
-		Stats:    t.stats,
+		Started:    t.start.done,
+		Report:     t.me.health.Report,
+		Omitted:    t.own.omitted,
+		Silences:   t.own.silences,
+		LossyPaths: t.own.lossyPaths,
+		Gateways:   t.own.gateways,
+		Pinged:     slices.ContainsFunc(t.others, func(n *node) bool { return n.gossipPath.replies() }),
+		Stats:      t.stats,
 	}
 }

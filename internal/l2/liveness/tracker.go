@@ -68,6 +68,8 @@ type Tracker struct {
 	own ownLinks
 	// round is the round of pings that is open, or has ended last.
 	round round
+	// sampleBegan is when the paths began to count pings for their present sample of loss.
+	sampleBegan Time
 	// pace spaces the rounds. Finish chooses it in each step.
 	pace pace
 	// leastTolerance is the lowest pause tolerance of all living nodes, as of the last update.
@@ -123,6 +125,7 @@ func (t *Tracker) Handle(e Event) { e.apply(t) }
 // date.
 func (t *Tracker) EndEvents() (outdated bool) {
 	t.endRound()
+	t.endSample()
 	return t.changed || t.now >= t.recheck
 }
 
@@ -145,6 +148,7 @@ func (t *Tracker) UpdateSelf(signs, payload string) Changes {
 	t.updateSelf()
 	t.updateLeastTolerance()
 	t.updateSilences()
+	t.updateLossyPaths()
 	t.eachLink(func(l *link) { l.chooseWatched(t.now) })
 	t.describeOwnNode()
 	t.changed = false

@@ -72,6 +72,9 @@ type Node struct {
 	DownReason lb.Reason
 	// FailedSince estimates when the node or its speaker last stopped replying, or is 0.
 	FailedSince Time
+	// LinkDownAt is when this node's own link to the node lost its carrier, or 0 if the node has
+	// replied since. Its silence then proves no failure: its switch port may only return later.
+	LinkDownAt Time
 	// ShutDown means that the last speaker has left in the normal way, and expected no successor.
 	ShutDown bool
 	// Networks are those in which the node last forwarded packets, or nil if they are unknown.
@@ -93,7 +96,8 @@ type Changes struct {
 	// Improved means that some node, this one included, may win an election that it has lost
 	// before.
 	Improved bool
-	// NewMACs names the links of each node whose MAC address has changed.
+	// NewMACs names the links of each node whose MAC address has changed, or replaces that of a
+	// lost link.
 	NewMACs map[lb.NodeName][]string
 	// Links means that [Tracker.LinkSuspect] or [Tracker.KnowsMAC] may have another result.
 	Links bool
@@ -158,6 +162,9 @@ func (t *Tracker) describeOthers() {
 			Payload:         n.meta.Payload,
 			FormerSigns:     n.formerSigns,
 		}
+		if p := n.gossipPath; p != nil && p.everReplied {
+			n.view.LinkDownAt = p.linkDownAt
+		}
 		if !n.view.hasPresenceOf(&before) {
 			t.out.PresenceChanged = true
 		}
@@ -191,6 +198,21 @@ func (t *Tracker) recordNewMAC(n *node, link string) {
 		t.changes.NewMACs = map[lb.NodeName][]string{}
 	}
 	t.changes.NewMACs[n.Name] = append(t.changes.NewMACs[n.Name], link)
+}
+
+// recordLostMACs handles a node that has lost one of several links in a network. It still serves
+// that network, but some clients have a MAC address that is gone, as after a change of it.
+func (t *Tracker) recordLostMACs(n *node, before, now []lb.Network) {
+	for _, lost := range before {
+		if lost.Addr.Bits() == 0 || hasLink(now, lost.Link) {
+			continue
+		}
+		for _, left := range now {
+			if left.Addr.Masked() == lost.Addr.Masked() {
+				t.recordNewMAC(n, left.Link)
+			}
+		}
+	}
 }
 
 func (t *Tracker) downReason(n *node) lb.Reason {

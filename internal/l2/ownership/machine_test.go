@@ -202,6 +202,81 @@ func TestReportedTakeovers(t *testing.T) {
 	}
 }
 
+// A switch restarts, and the owner's port returns after those of the other nodes.
+func TestALatePortIsNotCalledADeadNode(t *testing.T) {
+	link := eth(0, "10.0.0.1/16")
+	unplugged := link
+	unplugged.ARP = false
+	unplugged.UnusableReason = lb.NoCarrier
+	b, c := ip("10.0.0.2"), ip("10.0.0.3")
+	for want, answersFirst := range map[lb.Reason]bool{"linkWasDown": false, lb.MemberDead: true} {
+		f := threeNodes(liveness.Neighbors{Hosts: []netip.Addr{ip("10.0.0.9")}})
+		f.step(web("web", ofB))
+		f.pass(2 * time.Second)
+		since := f.now
+		f.silent = []netip.Addr{b, c}
+		f.step(liveness.Links{unplugged})
+		f.pass(2 * time.Second)
+		f.step(liveness.Gone{Name: "b"}, liveness.Gone{Name: "c"})
+		f.pass(10 * time.Second)
+		f.step(liveness.Links{link})
+		if answersFirst {
+			f.silent = nil
+			f.step(member("b", "10.0.0.2/16"), member("c", "10.0.0.3/16"))
+			f.pass(5 * time.Second)
+			since = f.now
+			f.silent = []netip.Addr{b}
+		}
+		f.pass(5 * time.Second)
+		if len(f.takeovers) != 1 {
+			t.Fatalf("takeovers %+v, want one", f.takeovers)
+		}
+		if got := f.takeovers[0]; got.Reason != want || (got.Since-since).Abs() > time.Second {
+			t.Errorf("got %s since %s, want %s since %s", got.Reason, got.Since, want, since)
+		}
+	}
+}
+
+func TestClientsLeaveASecondLinkThatIsLost(t *testing.T) {
+	first, second, other := eth(0, "10.0.0.1/16"), eth(1, "10.0.0.99/16"), eth(2, "10.2.0.1/16")
+	unplugged := second
+	unplugged.ARP = false
+	unplugged.UnusableReason = lb.NoCarrier
+	for name, tc := range map[string]struct {
+		loss  Event
+		burst bool
+	}{
+		"its cable is pulled":       {liveness.Links{first, unplugged, other}, true},
+		"its adapter is removed":    {liveness.Links{first, other}, true},
+		"a link of another network": {liveness.Links{first, second}, false},
+		"that of the other holder":  {member("b", "10.0.0.2/16"), true},
+	} {
+		f := threeNodes(liveness.Links{first, second, other}, member("b", "10.0.0.2/16", "10.0.0.98/16"))
+		f.step(web("web", ofB))
+		f.pass(2 * time.Second)
+		f.view.Nodes = slices.Clone(f.view.Nodes)
+		f.view.Nodes[1].Cordoned = true
+		f.step(Cluster{View: f.view})
+		f.pass(2 * time.Second)
+		draining := f.answers[ofB]
+		f.step(tc.loss)
+		after := f.answers[ofB]
+		if draining.Role == lb.Owner || (after.Role == lb.Owner) != tc.burst {
+			t.Errorf("%s: in a drain %+v, then %+v, want a burst: %t", name, draining, after, tc.burst)
+		}
+	}
+
+	f := threeNodes(liveness.Links{first, second}, liveness.Gone{Name: "b"})
+	f.step(web("web", ofB))
+	f.pass(2 * time.Minute)
+	before := f.answers[ofB]
+	f.step(liveness.Links{first, unplugged})
+	f.pass(time.Minute)
+	if after := f.answers[ofB]; after.Role != lb.Owner || after.Bursts != before.Bursts+1 {
+		t.Errorf("the only holder: %+v, then %+v, want one more burst", before, after)
+	}
+}
+
 func TestAStepNeedsNoInput(t *testing.T) {
 	m := New(Config{Self: liveness.Contact{Name: "a", Addr: netip.MustParseAddrPort("10.0.0.1:7946")}, Incarnation: 1})
 	if a := m.Step(time.Hour); m.Status().Started || len(a.Answer) > 0 {

@@ -40,6 +40,10 @@ func (m *Machine) reportTakeover(a netip.Addr, e election, r holders.Result) {
 	if failedEarlier && from.FailedSince != 0 {
 		t.Since = from.FailedSince
 	}
+	if t.Reason == lb.MemberDead && from.LinkDownAt != 0 {
+		t.Reason = lb.LinkWasDown
+		t.Since = from.LinkDownAt
+	}
 	for _, s := range e.services {
 		t.Service = &s.ServiceEndpoints.Service
 		m.out.Takeovers = append(m.out.Takeovers, t)

@@ -10,7 +10,8 @@ import (
 const networkControl = 6 << 5
 
 // MarkAsControl gives the packets of a socket the class of routing protocols, so that a switch may
-// let them pass a queue. Nothing depends on that, so errors are ignored. It suits net.Dialer.Control.
+// let them pass a queue. Unmarked packets work, too, so errors are ignored. A network that drops
+// the class cuts pings and gossip together. It suits net.Dialer.Control.
 func MarkAsControl(_, _ string, socket syscall.RawConn) error {
 	_ = socket.Control(func(fd uintptr) { // an IPv6 socket can carry IPv4, too
 		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_IP, unix.IP_TOS, networkControl)

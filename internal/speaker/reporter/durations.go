@@ -19,7 +19,7 @@ import (
 // lossReasons are the reasons for which a node loses an address to another node.
 var lossReasons = []lb.Reason{
 	lb.MemberDead, lb.MemberLeft, lb.NoUsableLink, lb.ProxyFailed, lb.NodeLabeledExcludeBalancers, lb.NodeNetworkUnavailable, lb.NoLocalEndpoints,
-	lb.APIServerLost, lb.PodNetworkFailed, lb.NodeFrozen, lb.NoSpeaker,
+	lb.APIServerLost, lb.PodNetworkFailed, lb.NodeFrozen, lb.NoSpeaker, lb.LinkWasDown,
 }
 
 // durations measures how long it takes to announce an address: after a failover, and after its Service

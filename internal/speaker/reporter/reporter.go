@@ -290,6 +290,7 @@ func (r *Reporter) reportNode(s ownership.Status) {
 		n.ProxyDown = s.Signs.Proxy == fitness.Failed
 		n.Signs = s.Signs
 		n.WithoutAPI = s.WithoutAPI
+		n.LossyPaths = s.LossyPaths
 	})
 	r.ReportNodeProblems(lb.ProxyFailed, slices.Concat(
 		only(s.Signs.Proxy == fitness.Failed, "the health check of kube-proxy fails"),
