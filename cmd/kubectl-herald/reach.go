@@ -171,7 +171,7 @@ func (a *app) testInput(
 	err := r.List(ctx, &list, client.InNamespace(svc.Namespace), ofService)
 	return reach.Input{
 		Cluster: r.Cluster, Service: svc, Slices: list.Items, Why: d.Why(clusterreader.Service(svc)),
-		Dead: d.Survey.Dead, Own: a.addresses(), Source: connect.Source,
+		Dead: d.Survey.Dead, Losses: d.PacketLosses(), Own: a.addresses(), Source: connect.Source,
 	}, err
 }
 

@@ -142,6 +142,10 @@ func (d *Diagnosis) ReportedProblems(reasons ...lb.Reason) (out []Problem) {
 		nodes := d.nodesReporting(func(r report.Node) bool { return len(r.Problems[reason]) > 0 })
 		problems := d.summarizeReports(reason, nodes)
 		switch {
+		case reason == lb.PacketLoss: // no speaker can tell alone
+			for _, loss := range d.PacketLosses() {
+				problems = append(problems, loss.Problem)
+			}
 		case len(lost) > 0 && reason == lb.SpeakersUnreachable:
 			problems = lost
 			problems[0].Remedy = "Bring back the link with the node's InternalIP, such as a VPN."

@@ -31,6 +31,7 @@ type Overview struct {
 // speakerReasons lists the condition reasons that speakers use to report problems on their nodes.
 var speakerReasons = []lb.Reason{
 	lb.SpeakersUnreachable, lb.StatusContested, lb.NoUsableLink, lb.NetworksLost, lb.NodeMisconfigured, lb.TooManyNetworks, lb.InvalidPauseTolerance,
+	lb.PacketLoss,
 }
 
 // ServiceCounts counts Services of type LoadBalancer.

@@ -40,7 +40,7 @@ func checkGossip(d *diagnosis.Diagnosis) Check {
 
 func checkNetworks(d *diagnosis.Diagnosis) Check {
 	const name = "Nodes are connected to their networks"
-	return checkReports(d, name, lb.NoUsableLink, lb.NetworksLost, lb.TooManyNetworks)
+	return checkReports(d, name, lb.NoUsableLink, lb.NetworksLost, lb.TooManyNetworks, lb.PacketLoss)
 }
 
 func checkKernels(d *diagnosis.Diagnosis) Check {

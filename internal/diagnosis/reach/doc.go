@@ -4,7 +4,7 @@
 //
 //   - In which order does a test run? See [Test].
 //   - What is tried, and how often? See targets.go and endpoints.go.
-//   - Which part is at fault? See verdict.go.
+//   - Which part is at fault? See verdict.go, and loss.go for a link that loses packets.
 //   - When does an outage begin and end? See outage.go.
 //
 // # Details and limits
@@ -17,6 +17,7 @@
 //   - It opens few connections: one to each address and node if there is one pod, and up to 12 with
 //     more pods or BGP next hops. After a failure or an answer later than 0.9 s, up to 12 more
 //     follow. Answers that are late again count as failures.
+//   - Packet loss can hide another fault that also hits only some connections.
 //   - It spares servers that greet, such as SSH and MySQL, because they block sources that keep
 //     connecting without a login. If the greeting comes within 0.9 s, each address and node gets
 //     one connection, and the command pauses for 2 s. Stricter rules, as in fail2ban, may still

@@ -21,6 +21,8 @@ type Input struct {
 	Why     diagnosis.Explanation
 	// Dead has the nodes that do not answer the speakers.
 	Dead map[lb.NodeName]bool
+	// Losses has the nodes that steadily lose the pings of the speakers.
+	Losses []diagnosis.PacketLoss
 	// Own has the addresses of this machine, with their networks.
 	Own []netip.Prefix
 	// Source returns the address from which this machine would connect. Without a route, the
@@ -72,7 +74,7 @@ func Test(in Input, connect func([]*Target)) Result {
 	r.Unreadable = in.Why.Unreadable
 	isAuxiliary := func(t *Target) bool { return t.Kind == Kubelet || t.Kind == ClosedPort }
 	r.Targets = slices.DeleteFunc(targetsOf(paths), isAuxiliary)
-	r.Notes = slices.Concat(r.Notes, in.Why.Notes)
+	r.Notes = slices.Concat(r.Notes, in.Why.Notes, in.lossNotes(r))
 	for _, text := range slices.Concat(in.Why.Warnings, leftOut, in.limits()) {
 		r.Notes = append(r.Notes, diagnosis.Problem{Message: text})
 	}

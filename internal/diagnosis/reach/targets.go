@@ -17,6 +17,8 @@ const (
 	sampleSize = 8
 	// maxConnections limits the connections to one target in a round.
 	maxConnections = 12
+	// connectionsDespiteLoss are enough for one of them to pass a lossy link.
+	connectionsDespiteLoss = 4
 
 	defaultKubeletPort = 10250
 	dnsPort            = 53
@@ -106,6 +108,7 @@ type path struct {
 	closedPorts                      []*Target
 	endpoints                        endpoints
 	announcers                       []lb.NodeName
+	losses                           []diagnosis.PacketLoss
 	isLocal                          bool // externalTrafficPolicy is Local
 	isOnLink                         bool // an address is in a network of this machine
 	isRouted                         bool // a router has learned an address over BGP
@@ -125,8 +128,8 @@ func (in Input) paths() (out []*path, leftOut []string) {
 			family := lb.FamilyOf(addresses[0])
 			p := &path{
 				name: fmt.Sprintf("%d/%s", port.Port, port.Protocol), family: family, pods: pods,
-				endpoints: in.endpointsOf(port, family),
-				isLocal:   asksForLocal && !lb.HasPlaceholder(in.Cluster.Endpoints[key]),
+				endpoints: in.endpointsOf(port, family), losses: in.Losses,
+				isLocal: asksForLocal && !lb.HasPlaceholder(in.Cluster.Endpoints[key]),
 			}
 			if len(families) > 1 {
 				p.name += " over " + family
@@ -321,6 +324,10 @@ func (p *path) planSecondRound() {
 		if t.Late > 0 {
 			t.Wanted = min(2*t.Tried, maxConnections)
 			t.lateFails = true
+		}
+		mayBeLoss := stalls(t) || len(p.lossesBefore(t)) > 0
+		if mayBeLoss && neverAnswers(t) && !t.Greets {
+			t.Wanted = max(t.Wanted, connectionsDespiteLoss)
 		}
 	}
 	nodesAnswer := slices.ContainsFunc(p.nodes, answers)

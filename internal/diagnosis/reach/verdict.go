@@ -17,6 +17,7 @@ type Part string
 // The parts, from the client to the pod.
 const (
 	PartAddress     Part = "address"    // ARP, the route, or a filter in front of the nodes
+	PartLink        Part = "link"       // a link that loses some packets
 	PartNode        Part = "node"       // the proxy or the firewall of a node
 	PartPodNetwork  Part = "podNetwork" // the way from a node to the pods of another
 	PartPodAccess   Part = "podAccess"  // a policy, or a server that listens only on loopback
@@ -42,6 +43,7 @@ func neverAnswers(t *Target) bool     { return wasTried(t) && !answers(t) }
 func losesPackets(t *Target) bool     { return t.Answered+t.Refused < t.Tried }
 func refuses(t *Target) bool          { return t.Refused > 0 }
 func stalls(t *Target) bool           { return t.Stalled > 0 }
+func alwaysStalls(t *Target) bool     { return stalls(t) && !answers(t) }
 func replies(t *Target) bool          { return answers(t) || refuses(t) || stalls(t) }
 
 func namesOf(all []*Target, matches func(*Target) bool) (out []string) {
@@ -142,8 +144,10 @@ func (p *path) judge() finding {
 	case p.endpoints.areKnown && p.endpoints.count == 0:
 		return p.failure(PartApplication, "no ready pod matches its selector and this port",
 			"Check that the pods are Ready, and that the Service's selector and targetPort match them.")
-	case slices.ContainsFunc(p.addresses, stalls):
-		text := "connections to " + lb.JoinNames(namesOf(p.addresses, stalls)) + " open, and then hang"
+	case p.lossExplains():
+		return p.judgeLoss()
+	case slices.ContainsFunc(p.addresses, alwaysStalls):
+		text := "connections to " + lb.JoinNames(namesOf(p.addresses, alwaysStalls)) + " open, and then hang"
 		return p.failure(PartAddress, text, "Look for a stateful firewall that the requests pass, "+
 			`but the replies do not: see "Stateful firewalls" in the documentation of routers.`)
 	case p.onlyAddressesAnswer():
