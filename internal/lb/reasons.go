@@ -282,7 +282,7 @@ var deadPodReasons = ReasonGroup{
 		{
 			MarksFailed,
 			"Herald could not change the readiness of the node's pods or endpoints, so Kubernetes has to do it, up to a minute later.",
-			"Read the error in the message, and run kubectl herald doctor.",
+			"Read the error in the message; it usually names a missing permission or a webhook.",
 		},
 		{
 			DeadPodsFiltered,

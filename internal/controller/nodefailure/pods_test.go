@@ -93,6 +93,9 @@ func (c *threeNodes) Record(obj runtime.Object, e event.Event) {
 func (c *threeNodes) Normal(o runtime.Object, reason lb.Reason, _ string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if reference, ok := o.(*corev1.ObjectReference); ok {
+		o = &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: reference.Name}}
+	}
 	c.events = append(c.events, o.(client.Object).GetName()+" "+string(reason))
 }
 
