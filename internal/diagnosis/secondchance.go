@@ -113,6 +113,7 @@ func (d *Diagnosis) judgeHops(from lb.NodeName, subnets []netip.Prefix, nodes []
 		}
 	}
 	out := survives
+	var silent []lb.NodeName
 	for _, to := range nodes {
 		switch {
 		case slices.Contains(proven, to):
@@ -120,12 +121,16 @@ func (d *Diagnosis) judgeHops(from lb.NodeName, subnets []netip.Prefix, nodes []
 			cause := fmt.Sprintf("%s or %s has just started, or was silent", min(from, to), max(from, to))
 			out = out.worse(NotKnownYet(cause, "Ask again in a minute."))
 		default:
-			return CanBreak(HopsNotProven, fmt.Sprintf("%s gets no answer to its probes from %s in %s", from, to, subnets[0]),
-				"The nodes pass segments with the client's source address. Check for a switch that filters source "+
-					"addresses, a firewall on the nodes, and net.netfilter.nf_conntrack_tcp_loose=0.")
+			silent = append(silent, to)
 		}
 	}
-	return out
+	if silent == nil {
+		return out
+	}
+	cause := fmt.Sprintf("%s gets no answer to its probes from %s in %s", from, lb.JoinNames(silent), subnets[0])
+	return CanBreak(HopsNotProven, cause,
+		"The nodes pass segments with the client's source address. Check for a switch that filters source "+
+			"addresses, and for a firewall on the nodes. net.netfilter.nf_conntrack_tcp_loose must be 1.")
 }
 
 // isUnsettled reports whether a node has just started its speaker, or some witness has missed it.

@@ -47,7 +47,7 @@ func NotKnownYet(cause, remedy string) Survival {
 
 var (
 	survives = Survival{
-		Survive: true, Message: "TCP connections survive a move, as long as their node and pod run",
+		Survive: true, Message: "TCP connections survive a move, while their pod and their entry node run",
 	}
 	staysPut = Survival{Reason: NoOtherNode, Message: "no other node can take over, so nothing moves"}
 )

@@ -38,7 +38,10 @@ func checkSurvival(all []poolSurvival) Check {
 		return Check{}
 	}
 	check := Check{Name: "Open TCP connections survive a move"}
-	if len(survivalHints(all)) > 0 {
+	switch {
+	case slices.ContainsFunc(all, func(s poolSurvival) bool { return !s.Survive && !s.Unknown }):
+		check.Skipped = "no, they can break: see the hints"
+	case len(survivalHints(all)) > 0:
 		check.Skipped = "not confirmed: see the hints"
 	}
 	return check

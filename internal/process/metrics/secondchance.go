@@ -11,7 +11,7 @@ type SecondChance struct {
 // RegisterSecondChance registers the metrics of the second chance. It calls state() for each scrape.
 func RegisterSecondChance(r prometheus.Registerer, state func() SecondChance) {
 	const part = "second_chance"
-	passed := desc(part, "passed_segments_total", "Number of TCP segments of unknown connections that this node passed to other nodes.")
+	passed := desc(part, "passed_segments_total", "Number of TCP segments of unknown connections that this node passed to others, read every 10 s.")
 	laps := desc(part, "laps_without_taker_total", "Number of TCP segments that came back because no node knows their connection.")
 	flood := desc(part, "flood_segments_total", "Number of TCP segments that were not passed, because too many laps had no taker.")
 	hops := desc(part, "hops", "Number of other nodes in the rings of this node, for each subnet: proven, waiting or skipped.", "state")
