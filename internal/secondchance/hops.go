@@ -30,8 +30,9 @@ const (
 	// answerTime is how long an answer may take on a busy link.
 	answerTime = 200 * time.Millisecond
 
-	// busyPause spaces the updates while some hop is in doubt, and RestPause otherwise.
+	// busyPause spaces the updates while some hop is in doubt.
 	busyPause = 250 * time.Millisecond
+	// RestPause spaces them otherwise.
 	RestPause = 2 * time.Second
 )
 

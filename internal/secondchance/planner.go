@@ -115,10 +115,10 @@ func (p *Planner) provenHops() (out []lb.ProvenHops) {
 }
 
 func (d *Decision) add(h *hop, l Link, n Node) {
-	switch {
-	case h.state == isProven:
+	switch h.state {
+	case isProven:
 		d.Proven++
-	case h.state == isSkipped:
+	case isSkipped:
 		d.Skipped++
 	default:
 		d.Waiting++
