@@ -124,16 +124,19 @@ func TestNoSegmentCircles(t *testing.T) {
 }
 
 func TestAFloodIsNotMultipliedForLong(t *testing.T) {
+	rate, burst := floodRate, floodBurst
+	t.Cleanup(func() { floodRate, floodBurst = rate, burst })
+	floodRate, floodBurst = 1, 100
 	l := newLAN(t, nft.IPv4, 3)
 	entry := l.nodes[0]
 	moved := l.openAt(l.nodes[1])
 	known := l.openAt(entry)
 	l.await("the flood to be noticed", func() bool {
-		l.sendStray(80, 64, 5000)
+		l.sendStray(80, 64, 200)
 		return entry.counts().Flood > 0
 	})
 	before := l.passed()
-	l.sendStray(80, 64, 1000)
+	l.sendStray(80, 64, 100)
 	if after := l.passed(); after != before {
 		t.Errorf("%d more segments were passed", after-before)
 	}

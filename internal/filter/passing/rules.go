@@ -25,12 +25,17 @@ const (
 	OfferTTL = endTTL - 1
 )
 
-// Laps without a taker show a flood. The node then passes nothing for the floodPause.
-const (
-	floodRate  = 1000
-	floodBurst = 10_000
-	floodPause = 10 * time.Second
+// Laps without a taker show a flood. The node then passes nothing for the floodPause. The limits
+// are variables, because a test cannot send so fast on a busy machine.
+var (
+	floodRate  uint64 = 1000
+	floodBurst uint32 = 10_000
 )
+
+const floodPause = 10 * time.Second
+
+// maxErrors limits the ICMP errors that a ring passes in a second.
+const maxErrors = 1000
 
 // The names of the counters.
 const passedCounter, lapsCounter, floodCounter = "passed", "laps", "flood"
@@ -111,7 +116,7 @@ func (t rules) addRing(i int, r Ring, inRing nft.Rule) []nft.Rule {
 		withoutSYN.Bits(nft.TCPFlags, nft.FIN, nft.FIN).Then(isInvalid...).Then(lap...),
 		withoutSYN.Bits(nft.TCPFlags, nft.RST, nft.RST).Then(isInvalid...).Then(lap...),
 		tooBig.Then(t.ttl(expr.CmpOpEq, OfferTTL)...).Drop(),
-		tooBig.Then(t.ttl(expr.CmpOpGt, endTTL)...).Then(perSecond(floodRate, floodRate, false)).Then(offer...),
+		tooBig.Then(t.ttl(expr.CmpOpGt, endTTL)...).Then(perSecond(maxErrors, maxErrors, false)).Then(offer...),
 	}
 }
 
