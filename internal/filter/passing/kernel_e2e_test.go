@@ -241,6 +241,9 @@ func TestTheRulesCanBeSavedAndReturnAfterAFlush(t *testing.T) {
 		saved := entry.nft("list ruleset")
 		entry.nft("flush ruleset\n" + saved)
 		entry.nft("flush ruleset")
+		if entry.Succeeds("grep -q 0000 /proc/net/udp /proc/net/udp6") {
+			l.t.Error("the filter keeps a port open")
+		}
 		entry.apply(l.stateOf(entry))
 		l.moveTo(entry)
 		l.mustAnswer(conn)

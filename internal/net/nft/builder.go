@@ -103,8 +103,11 @@ func (b *Builder) addFlags(t *Table, values []bool) {
 	if b.isInet() {
 		command = command.Then(In(t.family)...)
 	}
-	command = command.Address(t.family.Destination, t.local().Addr()).
-		Protocol(unix.IPPROTO_UDP).Transport(0, port...).Transport(2, port...)
+	command = command.Address(t.family.Destination, t.local().Addr()).Protocol(unix.IPPROTO_UDP)
+	if t.socket != nil {
+		command = command.Transport(0, port...)
+	}
+	command = command.Transport(2, port...)
 	var rules []Rule
 	for i, f := range t.flags {
 		var elements []nftables.SetElement

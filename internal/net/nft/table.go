@@ -65,7 +65,7 @@ type Table struct {
 	family Family
 	// flags are switched by commands. A command is one byte, with a bit for each.
 	flags []Flag
-	// socket sends the commands to itself.
+	// socket sends the commands to itself. It is nil for a table from [OpenIP].
 	socket *net.UDPConn
 	// reader stays open, because a new netlink socket costs more than a read.
 	reader *nftables.Conn
@@ -77,26 +77,41 @@ func Open(name string, f Family, flagNames ...string) (*Table, error) {
 	for _, name := range flagNames {
 		flags = append(flags, Flag{name, Lifetime})
 	}
-	return open(&nftables.Table{Family: nftables.TableFamilyINet, Name: name}, f, flags)
+	t, err := open(&nftables.Table{Family: nftables.TableFamilyINet, Name: name}, f, flags)
+	if err != nil {
+		return nil, err
+	}
+	t.socket, err = listen(f)
+	if err != nil {
+		return nil, errors.Join(err, t.reader.CloseLasting())
+	}
+	return t, nil
 }
 
 // OpenIP is like Open, for a table of type ip or ip6. Only these types have [Rule.Dup].
+//
+// Such a table keeps no port open. Its commands go to the discard port, so a node can have only one
+// for each IP family.
 func OpenIP(name string, f Family, flags ...Flag) (*Table, error) {
 	return open(&nftables.Table{Family: nftables.TableFamily(f.Number), Name: name}, f, flags)
 }
 
 func open(table *nftables.Table, f Family, flags []Flag) (*Table, error) {
+	reader, err := nftables.New(nftables.AsLasting())
+	if err != nil {
+		return nil, fmt.Errorf("open a netlink socket: %w", err)
+	}
+	return &Table{table: table, family: f, flags: flags, reader: reader}, nil
+}
+
+func listen(f Family) (*net.UDPConn, error) {
 	listener := net.ListenConfig{Control: Privileged}
 	anyPort := netip.AddrPortFrom(f.loopback, 0)
 	socket, err := listener.ListenPacket(context.Background(), "udp", anyPort.String())
 	if err != nil {
 		return nil, fmt.Errorf("open a socket on %s: %w", f.loopback, err)
 	}
-	reader, err := nftables.New(nftables.AsLasting())
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("open a netlink socket: %w", err), socket.Close())
-	}
-	return &Table{table, f, flags, socket.(*net.UDPConn), reader}, nil
+	return socket.(*net.UDPConn), nil
 }
 
 // ownPriority tells the packets of this process from others. A priority above 6 needs NET_ADMIN or
@@ -127,7 +142,16 @@ func (t *Table) SetFlags(flags ...bool) error {
 			command |= 1 << i
 		}
 	}
-	_, err := t.socket.WriteToUDPAddrPort([]byte{command}, t.local())
+	socket := t.socket
+	if socket == nil {
+		brief, err := listen(t.family)
+		if err != nil {
+			return err
+		}
+		defer func() { _ = brief.Close() }()
+		socket = brief
+	}
+	_, err := socket.WriteToUDPAddrPort([]byte{command}, t.local())
 	switch {
 	case errors.Is(err, syscall.EPERM): // the last rule has dropped the packet
 		return nil
@@ -137,7 +161,14 @@ func (t *Table) SetFlags(flags ...bool) error {
 	return fmt.Errorf("renew the nftables table %s: %w", t.table.Name, err)
 }
 
-func (t *Table) local() netip.AddrPort { return t.socket.LocalAddr().(*net.UDPAddr).AddrPort() }
+// local returns where the commands go.
+func (t *Table) local() netip.AddrPort {
+	const discard = 9
+	if t.socket == nil {
+		return netip.AddrPortFrom(t.family.loopback, discard)
+	}
+	return t.socket.LocalAddr().(*net.UDPAddr).AddrPort()
+}
 
 // Replace replaces the table in one transaction, also that of an earlier process. The flags begin
 // with the given values, and otherwise unset.
@@ -211,7 +242,10 @@ func (t *Table) Close() error {
 	if err == nil {
 		err = c.Flush()
 	}
-	if err := errors.Join(err, t.socket.Close(), t.reader.CloseLasting()); err != nil {
+	if t.socket != nil {
+		err = errors.Join(err, t.socket.Close())
+	}
+	if err := errors.Join(err, t.reader.CloseLasting()); err != nil {
 		return fmt.Errorf("delete the nftables table %s: %w", t.table.Name, err)
 	}
 	return nil
