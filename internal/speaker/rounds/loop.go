@@ -107,24 +107,35 @@ func (l *Loop) Start(ctx context.Context) error {
 			l.inputs.changes.addRegraded()
 			continue
 		}
+		before := l.inputs.configuration
 		if err := l.round(ctx); err != nil && ctx.Err() == nil {
 			level.Error(l.logger).Log("msg", "cannot read cluster state", "error", err, "retry", roundRetry)
 			time.AfterFunc(roundRetry, l.inputs.changes.AddAll)
 		}
-		pause := min(time.Duration(1+len(l.services.known))*pausePerService, longestRoundPause)
-		pace.SetLimit(rate.Every(pause))
+		pace.SetLimit(rate.Every(l.pause(before)))
 		_ = pace.Wait(ctx) // it fails only when ctx ends
 	}
 }
 
-// A round copies the lists of all routes and addresses. While changes keep coming, rounds therefore
-// get rarer with the number of Services, and each handles more changes. The first roundBurst rounds
-// do not wait.
+// A round copies the lists of all routes and addresses, and may parse all objects. While changes
+// keep coming, rounds therefore get rarer with the number of Services and parsed objects, and each
+// handles more changes. The first roundBurst rounds do not wait.
 const (
 	roundBurst        = 5
 	pausePerService   = 50 * time.Microsecond
+	pausePerObject    = 500 * time.Microsecond
 	longestRoundPause = 200 * time.Millisecond
 )
+
+// pause returns the pause after a round that began with the configuration "before".
+func (l *Loop) pause(before *configuration) time.Duration {
+	pause := time.Duration(1+len(l.services.known)) * pausePerService
+	if c := l.inputs.configuration; c != before {
+		objects := len(c.Pools) + len(c.L2Advertisements) + len(c.BGPAdvertisements) + len(c.Peers)
+		pause += time.Duration(objects) * pausePerObject
+	}
+	return min(pause, longestRoundPause)
+}
 
 // roundRetry is the pause after a round that could not read its inputs.
 const roundRetry = time.Second
