@@ -23,6 +23,7 @@ func (w *wiring) addWebhook(ctx context.Context) error {
 	}
 	settings := o.webhook.ServerOptions
 	settings.Restrict = o.TLS.Apply
+	settings.Edits = w.snapshots.Edits
 	if !o.webhook.disableCertRotation {
 		settings.Certificates = webhook.NewCertificates(w.logger, w.direct, types.NamespacedName{Namespace: o.Namespace, Name: o.webhook.secret},
 			types.NamespacedName{Namespace: o.Namespace, Name: o.webhook.service}, o.webhook.configuration, w.guard)

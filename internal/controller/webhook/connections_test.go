@@ -110,3 +110,23 @@ func TestFewConnectionsWaitToBeAccepted(t *testing.T) {
 		t.Errorf("%d connections wait, want about %d", connected, maxWaiting)
 	}
 }
+
+// The API server opens a connection for each review.
+func TestALongApplyWaitsForNoHandshake(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var edits int64
+		l, start := newLimits(handshakeShare), time.Now()
+		l.edits = func() int64 { return edits }
+		for ; edits < 5000; edits++ {
+			if err := l.awaitHandshake(1); err != nil || time.Since(start) > 0 {
+				t.Fatalf("change %d waited for %s: %v", edits, time.Since(start), err)
+			}
+		}
+		for range cpuBurst/handshakeCost + 1 {
+			_ = l.awaitHandshake(1)
+		}
+		if time.Since(start) == 0 {
+			t.Error("a flood after the changes got more than a burst")
+		}
+	})
+}

@@ -154,7 +154,16 @@ func (l *limits) awaitHandshake(client int) error {
 		return ctx.Err()
 	}
 	defer l.clients[client].release()
+	l.earn(handshakeCost) // each review comes on a new connection
 	return l.cpu.WaitN(ctx, handshakeCost)
+}
+
+// earn adds milliseconds of CPU time for each newly stored change, up to the burst.
+func (l *limits) earn(share int) {
+	if l.edits != nil {
+		edits := l.edits()
+		l.cpu.ReserveN(time.Now(), -share*int(edits-l.earned.Swap(edits)))
+	}
 }
 
 // read returns the body of a request. If the connection does not support deadlines, as in tests,
@@ -174,10 +183,7 @@ func read(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 // if ctx would end during that wait. It does not count wall-clock time: on a busy node, f takes
 // longer, so the API server's reviews would reach the limit too early.
 func (l *limits) compute(ctx context.Context, f func()) bool {
-	if l.edits != nil {
-		edits := l.edits()
-		l.cpu.ReserveN(time.Now(), -editShare*int(edits-l.earned.Swap(edits))) // adds tokens, up to the burst
-	}
+	l.earn(editShare)
 	if l.cpu.Wait(ctx) != nil {
 		return false
 	}

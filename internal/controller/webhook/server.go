@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook"
 )
 
-// ServerOptions are the TLS settings of the server.
+// ServerOptions are the settings of the server.
 type ServerOptions struct {
 	// Certificates provides the certificate. If it is nil, the server reads tls.crt and tls.key
 	// from CertDir.
@@ -27,6 +27,8 @@ type ServerOptions struct {
 	HTTP2    bool
 	// Restrict sets the permitted versions, cipher suites and protocols.
 	Restrict func(*tls.Config)
+	// Edits is the method of the [Cluster].
+	Edits func() int64
 }
 
 // server adds a connection limit to controller-runtime's webhook server. Any pod in the cluster can
@@ -34,6 +36,7 @@ type ServerOptions struct {
 type server struct {
 	*webhook.DefaultServer
 	settings *tls.Config
+	edits    func() int64
 }
 
 // NewServer returns a server for the webhook. It fails if it cannot read ClientCA.
@@ -53,7 +56,7 @@ func NewServer(o ServerOptions) (webhook.Server, error) {
 		}
 		settings.ClientCAs, settings.ClientAuth = trusted, tls.VerifyClientCertIfGiven
 	}
-	return server{&webhook.DefaultServer{Options: webhook.Options{CertDir: o.CertDir}}, settings}, nil
+	return server{&webhook.DefaultServer{Options: webhook.Options{CertDir: o.CertDir}}, settings, o.Edits}, nil
 }
 
 // Start serves the registered handlers until ctx ends.
@@ -70,6 +73,7 @@ func (s server) Start(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("listen for the webhook: %w", err)
 	}
+	listener.limits.edits = s.edits
 	return (&manager.Server{
 		Name:     "webhook",
 		Listener: tls.NewListener(listener, s.settings),
