@@ -100,7 +100,7 @@ func AwaitReadable(ctx context.Context, r client.Reader, namespace string, denie
 }
 
 // List fills the lists. It lists Nodes and Namespaces in the whole cluster, and other kinds in one
-// namespace.
+// namespace. If r is a cache, the items share their maps and slices with it: do not change them.
 func List(ctx context.Context, r client.Reader, namespace string, lists ...client.ObjectList) error {
 	for _, list := range lists {
 		var in client.InNamespace
@@ -109,7 +109,7 @@ func List(ctx context.Context, r client.Reader, namespace string, lists ...clien
 		default:
 			in = client.InNamespace(namespace)
 		}
-		if err := r.List(ctx, list, in); err != nil {
+		if err := r.List(ctx, list, in, client.UnsafeDisableDeepCopy); err != nil {
 			return fmt.Errorf("list objects of kind %s: %w", strings.TrimSuffix(reflect.TypeOf(list).Elem().Name(), "List"), err)
 		}
 	}
