@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/lb"
 )
@@ -27,18 +29,37 @@ const avoidTerminating, useTerminating = "avoid", "use"
 
 func parseBGPAdvertisements(all *report, o Objects, refs references, prefixes map[lb.PoolName]poolPrefixes) []lb.BGPAdvertisement {
 	var ads []lb.BGPAdvertisement
+	ofPool := map[lb.PoolName][]int{} // indexes into ads
 	longest := longestPrepend(o.BGPAdvertisements)
 	for _, raw := range byPrecedence(bgpAdvertisementKind, o.BGPAdvertisements, o.history.inUse) {
 		r := all.forObject(refTo(bgpAdvertisementKind, raw))
 		ad := parseBGPAdvertisement(r, *raw, refs.withFallback(o.history.references[r.object]))
 		ad.Nodes = selectNodes(r.selectors("spec.nodeSelectors", raw.Spec.NodeSelectors), o.Nodes)
 		ad.LongestPrepend = longest
-		if !r.invalid {
-			ads = append(ads, o.usableParts(r, ad, prefixes, ads)...)
+		if r.invalid {
+			continue
+		}
+		for _, part := range o.usableParts(r, ad, prefixes, selecting(ad.Pools, ads, ofPool)) {
+			for _, pool := range part.Pools {
+				ofPool[pool] = append(ofPool[pool], len(ads))
+			}
+			ads = append(ads, part)
 		}
 	}
 	slices.SortStableFunc(ads, func(a, b lb.BGPAdvertisement) int { return cmp.Compare(a.Name, b.Name) })
 	return ads
+}
+
+// selecting returns the advertisements that select any of some pools. No others can conflict there.
+func selecting(pools []lb.PoolName, ads []lb.BGPAdvertisement, ofPool map[lb.PoolName][]int) (out []lb.BGPAdvertisement) {
+	indexes := sets.New[int]()
+	for _, pool := range pools {
+		indexes.Insert(ofPool[pool]...)
+	}
+	for _, i := range sets.List(indexes) {
+		out = append(out, ads[i])
+	}
+	return out
 }
 
 // longestPrepend returns the highest valid asPathPrepend.

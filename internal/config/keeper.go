@@ -24,6 +24,8 @@ import (
 // A Keeper is not safe for concurrent use.
 type Keeper struct {
 	lastValid map[lb.ObjectRef]version
+	// decoded saves decoding status.lastValid again while it stays the same.
+	decoded map[lb.ObjectRef]decodedVersion
 	// poolLabels holds the labels of all pools by name, including deleted pools.
 	poolLabels map[string]map[string]string
 }
@@ -151,7 +153,9 @@ func (k *Keeper) replaceInvalid(o Objects, problems []lb.Problem) Objects {
 			continue
 		}
 		spec := specOf(object)
-		unchanged := equality.Semantic.DeepEqual(last.spec, spec.Interface())
+		current := spec.Interface()
+		// The first comparison is faster. The second also takes an empty list for a missing one.
+		unchanged := reflect.DeepEqual(last.spec, current) || equality.Semantic.DeepEqual(last.spec, current)
 		invalid := withProblem[ref]
 		if invalid {
 			spec.Set(reflect.ValueOf(last.spec))
@@ -164,7 +168,7 @@ func (k *Keeper) replaceInvalid(o Objects, problems []lb.Problem) Objects {
 
 // update remembers the objects that are valid now, and forgets deleted objects.
 func (k *Keeper) update(o Objects, problems []lb.Problem, refs references) {
-	next, invalid := map[lb.ObjectRef]version{}, objectsOf(problems)
+	next, invalid := make(map[lb.ObjectRef]version, len(k.lastValid)), objectsOf(problems)
 	for ref, object := range o.All() {
 		if !invalid[ref] {
 			spec := specOf(object).Interface()

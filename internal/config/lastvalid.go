@@ -25,7 +25,7 @@ type storedVersion struct {
 	// Generation is the generation that the object had when the controller stored this version.
 	Generation int64 `json:"generation"`
 	// Spec is absent if the object was never valid.
-	Spec json.RawMessage `json:"spec,omitempty"`
+	Spec any `json:"spec,omitempty"`
 	references
 }
 
@@ -94,10 +94,7 @@ func specOf(o metav1.Object) reflect.Value { return reflect.ValueOf(o).Elem().Fi
 const maxStored = 512 << 10
 
 func (v version) text(generation int64) string {
-	stored := storedVersion{Generation: generation, references: v.references}
-	if v.spec != nil {
-		stored.Spec, _ = json.Marshal(withoutPassword(v.spec))
-	}
+	stored := storedVersion{Generation: generation, Spec: withoutPassword(v.spec), references: v.references}
 	text, _ := json.Marshal(stored)
 	if len(text) > maxStored {
 		return ""
@@ -117,18 +114,23 @@ func withoutPassword(spec any) any {
 // load replaces the versions in memory with the stored versions. If the controller has not seen the
 // current generation of an object yet, the version in memory is newer, and load keeps it.
 func (k *Keeper) load(o Objects) {
-	next := map[lb.ObjectRef]version{}
+	next := make(map[lb.ObjectRef]version, len(k.lastValid))
+	decoded := make(map[lb.ObjectRef]decodedVersion, len(k.decoded))
 	for ref, object := range o.All() {
 		remembered, found := k.lastValid[ref]
 		inMemory := found && remembered.uid == object.GetUID()
 		if inMemory {
 			next[ref] = remembered
 		}
-		stored, generation, valid := readVersion(object)
-		if !valid {
+		stored := k.decoded[ref]
+		if stored.uid != object.GetUID() || stored.source != lastValidOf(object).String() {
+			stored = readVersion(object)
+		}
+		if stored.source == "" {
 			continue
 		}
-		memoryIsNewer := generation != object.GetGeneration()
+		decoded[ref] = stored
+		memoryIsNewer := stored.generation != object.GetGeneration()
 		if inMemory && (memoryIsNewer || o.lacksSecret(stored.spec, remembered.Secrets)) {
 			continue
 		}
@@ -137,7 +139,7 @@ func (k *Keeper) load(o Objects) {
 			next[ref] = stored.withPasswords(remembered, specOf(object).Interface())
 		}
 	}
-	k.lastValid = next
+	k.lastValid, k.decoded = next, decoded
 }
 
 // lacksSecret reports whether a version of a BGPPeer needs a Secret that this process does not
@@ -149,22 +151,27 @@ func (o Objects) lacksSecret(spec any, remembered map[string]Secret) bool {
 	return needsSecret && !remembered[name].usable() && !secretsByName(o.Secrets)[name].usable()
 }
 
-// readVersion reads the stored version of an object. The result "valid" is false if the stored text
-// cannot be parsed.
-func readVersion(o metav1.Object) (v version, generation int64, valid bool) {
-	var stored storedVersion
-	if err := json.Unmarshal([]byte(lastValidOf(o).String()), &stored); err != nil {
-		return version{}, 0, false
+// decodedVersion is a storedVersion together with its text, the source.
+type decodedVersion struct {
+	version
+	generation int64
+	source     string
+}
+
+// readVersion reads the stored version of an object. The result is empty if there is no valid text.
+func readVersion(o metav1.Object) decodedVersion {
+	source := lastValidOf(o).String()
+	// JSON fills this pointer to a nil pointer only if the text has a spec.
+	spec := reflect.New(specOf(o).Addr().Type())
+	stored := storedVersion{Spec: spec.Interface()}
+	if err := json.Unmarshal([]byte(source), &stored); err != nil {
+		return decodedVersion{}
 	}
-	v = version{uid: o.GetUID(), references: stored.references}
-	if len(stored.Spec) > 0 {
-		spec := reflect.New(specOf(o).Type())
-		if err := json.Unmarshal(stored.Spec, spec.Interface()); err != nil {
-			return version{}, 0, false
-		}
-		v.spec = spec.Elem().Interface()
+	v := version{uid: o.GetUID(), references: stored.references}
+	if !spec.Elem().IsNil() {
+		v.spec = spec.Elem().Elem().Interface()
 	}
-	return v, stored.Generation, true
+	return decodedVersion{v, stored.Generation, source}
 }
 
 // withPasswords adds the passwords, because a stored version has none. It takes them from memory

@@ -22,13 +22,8 @@ type usedRange struct {
 }
 
 // usedRanges holds non-overlapping ranges, sorted by their last address. It is a B-tree, because a
-// pool can have 100,000 ranges, and a B-tree is cheap to clone.
+// pool can have 100,000 ranges.
 type usedRanges = *btree.BTree[usedRange]
-
-func newUsedRanges() usedRanges {
-	const degree = 4 // each pool copies the nodes that it changes
-	return btree.New(degree, func(a, b usedRange) bool { return a.Last.Less(b.Last) })
-}
 
 // overlapping returns the first range that overlaps with r, if there is one.
 func overlapping(used usedRanges, r lb.Range) (found usedRange, overlaps bool) {
@@ -41,7 +36,8 @@ func overlapping(used usedRanges, r lb.Range) (found usedRange, overlaps bool) {
 
 func parsePools(all *report, o Objects) []lb.Pool {
 	var pools []lb.Pool
-	used := newUsedRanges()
+	const degree = 8
+	used := btree.New(degree, func(a, b usedRange) bool { return a.Last.Less(b.Last) })
 	for _, raw := range byPrecedence(poolKind, o.Pools, o.history.inUse) {
 		r := all.forObject(refTo(poolKind, raw))
 		pool := parsePool(r, *raw, o.Namespaces)
@@ -49,11 +45,13 @@ func parsePools(all *report, o Objects) []lb.Pool {
 		if raw.Spec.NodeAddresses != nil {
 			pool.Nodes = o.parseNodeAddresses(r, raw.Spec)
 		}
-		withPool := used.Clone()
-		parseRanges(r, &pool, *raw, withPool)
+		parseRanges(r, &pool, *raw, used)
 		if !r.invalid {
 			pools = append(pools, pool)
-			used = withPool
+			continue
+		}
+		for _, unused := range pool.Ranges {
+			used.Delete(usedRange{Range: unused})
 		}
 	}
 	for i := range pools {

@@ -36,12 +36,13 @@ func (w PoolWarning) Covers(a netip.Addr) bool {
 func (o Objects) CheckPools(c lb.Config) (out []PoolWarning) {
 	networks := o.surveyNetworks()
 	routed := o.routedPools()
+	ads := c.AdvertisementsByPool()
 	for _, pool := range c.Pools {
-		check := poolCheck{pool: pool}
+		check := poolCheck{pool: pool, ads: ads[pool.Name]}
 		check.allowedPorts()
 		check.pinnedNetworks()
 		check.clusterAddresses()
-		check.externalAnnouncer(c)
+		check.externalAnnouncer()
 		usable := check.families(check.specialRanges(), o.HasFamily)
 		check.advertisements(c, usable, networks, routed[pool.Name])
 		out = append(out, check.warnings...)
@@ -93,6 +94,7 @@ func (o Objects) addressesInUse() []netip.Addr {
 // poolCheck collects the warnings about one pool.
 type poolCheck struct {
 	pool     lb.Pool
+	ads      lb.Advertisements
 	warnings []PoolWarning
 }
 
@@ -244,8 +246,8 @@ func (c *poolCheck) families(all *netipx.IPSet, hasFamily func(netip.Addr) bool)
 }
 
 // externalAnnouncer warns if an advertisement overrides the field announcedExternally.
-func (c *poolCheck) externalAnnouncer(config lb.Config) {
-	if !c.pool.AnnouncedExternally || config.IsAnnouncedExternally(c.pool.Name) {
+func (c *poolCheck) externalAnnouncer() {
+	if !c.pool.AnnouncedExternally || !c.ads.Any() {
 		return
 	}
 	c.add(PoolWarning{

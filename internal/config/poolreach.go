@@ -69,7 +69,7 @@ func (s networkSurvey) hasReported(node lb.NodeName) bool {
 
 // answers reports whether an advertisement lets a node answer in a network that matches. A node
 // without a report may have any network.
-func (s networkSurvey) answers(ad lb.L2Advertisement, node lb.NodeName, matches func(lb.Network) bool) bool {
+func (s networkSurvey) answers(ad *lb.L2Advertisement, node lb.NodeName, matches func(lb.Network) bool) bool {
 	_, selected := slices.BinarySearch(ad.Nodes, node)
 	if !selected || !s.hasReported(node) {
 		return selected
@@ -80,20 +80,20 @@ func (s networkSurvey) answers(ad lb.L2Advertisement, node lb.NodeName, matches 
 }
 
 // answersIn reports whether an advertisement lets some node answer in a network.
-func (s networkSurvey) answersIn(ad lb.L2Advertisement, network netip.Prefix) bool {
+func (s networkSurvey) answersIn(ad *lb.L2Advertisement, network netip.Prefix) bool {
 	return slices.ContainsFunc(s.members[network], func(node lb.NodeName) bool {
 		return s.answers(ad, node, func(n lb.Network) bool { return n.Addr == network })
 	})
 }
 
 // hasLink reports whether an advertisement lets some node answer at all.
-func (s networkSurvey) hasLink(ad lb.L2Advertisement) bool {
+func (s networkSurvey) hasLink(ad *lb.L2Advertisement) bool {
 	return slices.ContainsFunc(ad.Nodes, func(node lb.NodeName) bool { return s.answers(ad, node, func(lb.Network) bool { return true }) })
 }
 
 // namesPlainLink reports whether an advertisement names a link without an address. Such a link can
 // lead to any network.
-func (s networkSurvey) namesPlainLink(ad lb.L2Advertisement) bool {
+func (s networkSurvey) namesPlainLink(ad *lb.L2Advertisement) bool {
 	return slices.ContainsFunc(ad.Nodes, func(node lb.NodeName) bool {
 		return slices.ContainsFunc(s.reported[node], func(n lb.Network) bool {
 			return slices.Contains(ad.Links, n.Link) && !lb.HasAddress(s.reported[node], n.Link)
@@ -117,8 +117,7 @@ func (s networkSurvey) describe(network netip.Prefix) string {
 // advertisements checks that clients find the addresses. A pool without any advertisement may just
 // have been created, and is left alone.
 func (c *poolCheck) advertisements(all lb.Config, addresses *netipx.IPSet, s networkSurvey, routed bool) {
-	layer2 := slices.DeleteFunc(slices.Clone(all.L2Advertisements), func(ad lb.L2Advertisement) bool { return !slices.Contains(ad.Pools, c.pool.Name) })
-	overBGP := slices.ContainsFunc(all.BGPAdvertisements, func(ad lb.BGPAdvertisement) bool { return slices.Contains(ad.Pools, c.pool.Name) })
+	layer2, overBGP := c.ads.Layer2, len(c.ads.BGP) > 0
 	switch {
 	case len(addresses.Ranges()) == 0:
 	case len(layer2) == 0 && overBGP && !routed:
@@ -148,7 +147,7 @@ func (c *poolCheck) onlyBGP(addresses *netipx.IPSet, s networkSurvey) {
 	}
 }
 
-func (c *poolCheck) withoutLink(ad lb.L2Advertisement, s networkSurvey) {
+func (c *poolCheck) withoutLink(ad *lb.L2Advertisement, s networkSurvey) {
 	w := PoolWarning{Ranges: c.pool.Ranges}
 	switch {
 	case len(ad.Nodes) == 0:
@@ -171,12 +170,12 @@ func (c *poolCheck) withoutLink(ad lb.L2Advertisement, s networkSurvey) {
 }
 
 // leftOutNetworks warns about networks of the pool in which no advertisement lets a node answer.
-func (c *poolCheck) leftOutNetworks(ads []lb.L2Advertisement, addresses *netipx.IPSet, s networkSurvey) {
+func (c *poolCheck) leftOutNetworks(ads []*lb.L2Advertisement, addresses *netipx.IPSet, s networkSurvey) {
 	var served, leftOut []netip.Prefix
 	for _, network := range s.prefixes {
 		switch {
 		case !addresses.OverlapsPrefix(network):
-		case slices.ContainsFunc(ads, func(ad lb.L2Advertisement) bool { return s.answersIn(ad, network) }):
+		case slices.ContainsFunc(ads, func(ad *lb.L2Advertisement) bool { return s.answersIn(ad, network) }):
 			served = append(served, network)
 		default:
 			leftOut = append(leftOut, network)

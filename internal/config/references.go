@@ -70,26 +70,22 @@ func only[V any](all map[string]V, names ...string) map[string]V {
 	return out
 }
 
-// withFallback returns a copy of the references. Where a profile, alias or Secret is missing or
-// invalid, the copy uses the one from "earlier".
+// withFallback takes the profiles, aliases and Secrets that are missing or invalid from "earlier".
 func (r references) withFallback(earlier references) references {
-	out := references{BFDProfiles: maps.Clone(r.BFDProfiles), Communities: maps.Clone(r.Communities), Secrets: maps.Clone(r.Secrets), Pools: r.Pools}
-	for name, profile := range earlier.BFDProfiles {
-		if out.BFDProfiles[name] == nil {
-			out.BFDProfiles[name] = profile
+	r.BFDProfiles = filledIn(r.BFDProfiles, earlier.BFDProfiles, func(p *v1beta1.BFDProfileSpec) bool { return p != nil })
+	r.Communities = filledIn(r.Communities, earlier.Communities, func(value string) bool { return value != "" })
+	r.Secrets = filledIn(r.Secrets, earlier.Secrets, Secret.usable)
+	return r
+}
+
+func filledIn[V any](now, earlier map[string]V, usable func(V) bool) map[string]V {
+	for name, value := range earlier {
+		if !usable(now[name]) {
+			now = maps.Clone(now) // other objects share the map
+			now[name] = value
 		}
 	}
-	for alias, value := range earlier.Communities {
-		if _, ok := out.Communities[alias]; !ok {
-			out.Communities[alias] = value
-		}
-	}
-	for name, secret := range earlier.Secrets {
-		if !out.Secrets[name].usable() {
-			out.Secrets[name] = secret
-		}
-	}
-	return out
+	return now
 }
 
 // community resolves an item of spec.communities. It tries the text as a community value, then as
@@ -179,8 +175,7 @@ func PasswordSecrets(peers []v1beta2.BGPPeer) []string {
 // only if that spec selects the node o.Node.
 func (o Objects) OwnPasswordSecrets() (names []string) {
 	for i := range o.Peers {
-		stored, _, _ := readVersion(&o.Peers[i])
-		last, _ := stored.spec.(v1beta2.BGPPeerSpec)
+		last, _ := readVersion(&o.Peers[i]).spec.(v1beta2.BGPPeerSpec)
 		for _, spec := range []v1beta2.BGPPeerSpec{o.Peers[i].Spec, last} {
 			if spec.PasswordSecret.Name != "" && o.concernsNode(spec) {
 				names = append(names, spec.PasswordSecret.Name)

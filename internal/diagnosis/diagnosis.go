@@ -65,6 +65,8 @@ type Diagnosis struct {
 	// the decisions of one node, use PlannerOf.
 	View    plan.View
 	Planner *plan.Planner
+	// advertisements are those of the View.
+	advertisements map[lb.PoolName]lb.Advertisements
 	// allocator makes the same decisions as the controller.
 	allocator *ipam.Allocator
 	// known is what the verdicts about Services rest on.
@@ -112,6 +114,7 @@ func newDiagnosis(c Cluster, sessions []v1beta1.BGPSessionStateStatus) *Diagnosi
 		Cluster: c, complete: !c.Lacks(append(config.Kinds(), "Node", "Namespace")...), problems: problems,
 		View: view, Planner: plan.New(view), allocator: c.restoredAllocator(configuration), oldConditions: c.hasOldConditions(),
 		Survey: nodes, failures: recordedFailures(c.Failures, c.Events),
+		advertisements: configuration.AdvertisementsByPool(),
 	}
 	d.known = d.forVerdicts()
 	return d
@@ -167,16 +170,12 @@ func PlannerOf(node lb.NodeName, view plan.View) *plan.Planner {
 }
 
 // AdvertisementsOf returns the advertisements that select a pool, such as "L2Advertisement lan".
-func AdvertisementsOf(pool lb.PoolName, c lb.Config) (layer2, bgp []string) {
-	for _, ad := range c.L2Advertisements {
-		if slices.Contains(ad.Pools, pool) {
-			layer2 = append(layer2, "L2Advertisement "+ad.Name)
-		}
+func (d *Diagnosis) AdvertisementsOf(pool lb.PoolName) (layer2, bgp []string) {
+	for _, ad := range d.advertisements[pool].Layer2 {
+		layer2 = append(layer2, "L2Advertisement "+ad.Name)
 	}
-	for _, ad := range c.BGPAdvertisements {
-		if slices.Contains(ad.Pools, pool) {
-			bgp = append(bgp, "BGPAdvertisement "+ad.Name)
-		}
+	for _, ad := range d.advertisements[pool].BGP {
+		bgp = append(bgp, "BGPAdvertisement "+ad.Name)
 	}
 	return layer2, bgp
 }

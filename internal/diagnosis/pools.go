@@ -83,7 +83,7 @@ func (d *Diagnosis) IPAddressPools() Pools {
 	out := Pools{Pools: []Pool{}, Unreadable: d.Unreadable}
 	usage := d.allocator.Usage()
 	for i, p := range d.View.Config.Pools {
-		layer2, bgp := AdvertisementsOf(p.Name, d.View.Config)
+		layer2, bgp := d.AdvertisementsOf(p.Name)
 		row := Pool{
 			Name: p.Name, For: usersOf(p), Advertisements: slices.Concat(layer2, bgp), Invalid: whyInvalid(p.Name, d.problems),
 			AssignedIPv4: usage[i].AssignedIPv4, AvailableIPv4: usage[i].AvailableIPv4,

@@ -61,9 +61,8 @@ func (d *Diagnosis) replyHint(pool lb.PoolName, addresses ...netip.Addr) []Probl
 // arrivalLinks returns the links on which a node gets the packets for an address of a pool. It
 // leaves out those that it cannot name.
 func (d *Diagnosis) arrivalLinks(node lb.NodeName, pool lb.PoolName, a netip.Addr) (links []string) {
-	c := d.View.Config
-	for _, ad := range c.L2Advertisements {
-		if !slices.Contains(ad.Pools, pool) || !slices.Contains(ad.Nodes, node) {
+	for _, ad := range d.advertisements[pool].Layer2 {
+		if !slices.Contains(ad.Nodes, node) {
 			continue
 		}
 		onLink := d.linksTo(node, a)
@@ -72,11 +71,11 @@ func (d *Diagnosis) arrivalLinks(node lb.NodeName, pool lb.PoolName, a netip.Add
 		}
 		links = append(links, slices.DeleteFunc(onLink, func(link string) bool { return ad.Links != nil && !slices.Contains(ad.Links, link) })...)
 	}
-	for _, ad := range c.BGPAdvertisements {
-		if !slices.Contains(ad.Pools, pool) || !slices.Contains(ad.Nodes, node) {
+	for _, ad := range d.advertisements[pool].BGP {
+		if !slices.Contains(ad.Nodes, node) {
 			continue
 		}
-		for _, p := range c.Peers {
+		for _, p := range d.View.Config.Peers {
 			getsRoute := ad.SelectsPeer(p.Name) && slices.Contains(p.Nodes, node) && p.CarriesFamily(a)
 			if getsRoute && p.VRF == "" { // a VRF has default routes of its own
 				links = append(links, d.linksTo(node, p.Address)...)

@@ -23,7 +23,7 @@ func (d *Diagnosis) judgeRing(pool lb.PoolName, a netip.Addr, in entries) Surviv
 	if answer := d.judgeSpeakers(pool, nodes); !answer.Survive {
 		return answer
 	}
-	serving, members := d.countBySubnet(nodes), d.countBySubnet(d.View.Config.AdvertisingNodes(pool))
+	serving, members := d.countBySubnet(nodes), d.countBySubnet(d.advertisements[pool].Nodes())
 	out := survives
 	for _, node := range nodes {
 		for _, subnets := range d.entrySubnets(node, in[node], a) {

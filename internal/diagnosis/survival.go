@@ -154,16 +154,16 @@ func (s *Survivals) ofAddress(pool lb.PoolName, a netip.Addr, selects func(lb.Se
 		}
 	}
 	var layer2 []lb.L2Advertisement
-	for _, ad := range s.d.View.Config.L2Advertisements {
-		if slices.Contains(ad.Pools, pool) && selects(ad.ServiceSelectors) {
-			layer2 = append(layer2, ad)
+	for _, ad := range s.d.advertisements[pool].Layer2 {
+		if selects(ad.ServiceSelectors) {
+			layer2 = append(layer2, *ad)
 			key.advertisements += fmt.Sprintln("layer2", ad.Name)
 		}
 	}
 	var bgp []lb.BGPAdvertisement
-	for _, ad := range s.d.View.Config.BGPAdvertisements {
-		if slices.Contains(ad.Pools, pool) && selects(ad.ServiceSelectors) {
-			bgp = append(bgp, ad)
+	for _, ad := range s.d.advertisements[pool].BGP {
+		if selects(ad.ServiceSelectors) {
+			bgp = append(bgp, *ad)
 			key.advertisements += fmt.Sprintln("bgp", ad.Name)
 		}
 	}

@@ -155,6 +155,7 @@ func TestWhetherConnectionsSurviveAMove(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			r := newRingTest(c.nodes)
 			c.edit(r)
+			r.advertisements = r.View.Config.AdvertisementsByPool()
 			got := r.Survivals().OfService(r.service, r.service.Addresses)
 			if got.Reason != c.want || got.Survive != (c.want == fine) || got.Unknown != (c.want == notReportedYet) {
 				t.Errorf("got %+v, want the reason %q", got, c.want)
@@ -165,6 +166,7 @@ func TestWhetherConnectionsSurviveAMove(t *testing.T) {
 
 func TestTheServicesOfOneNetworkAreJudgedOnce(t *testing.T) {
 	r := newRingTest(500)
+	r.advertisements = r.View.Config.AdvertisementsByPool()
 	survivals := r.Survivals()
 	a := r.service.Addresses[0]
 	for range 10_000 {

@@ -173,7 +173,7 @@ func (d *Diagnosis) describeAnnounced(s Service, addresses []Address) (text stri
 func (d *Diagnosis) nodeVerdicts(s Service, addresses []Address) []NodeVerdict {
 	var layer2, bgp []string
 	for _, a := range addresses {
-		overLayer2, overBGP := AdvertisementsOf(d.View.PoolOf(s.Service, a.Address), d.View.Config)
+		overLayer2, overBGP := d.AdvertisementsOf(d.View.PoolOf(s.Service, a.Address))
 		layer2, bgp = append(layer2, overLayer2...), append(bgp, overBGP...)
 	}
 	if len(layer2)+len(bgp) == 0 {

@@ -1,9 +1,6 @@
 package lb
 
-import (
-	"net/netip"
-	"slices"
-)
+import "net/netip"
 
 // MaxRingNodes is the largest number of nodes in one subnet that pass segments to each other.
 const MaxRingNodes = 16
@@ -34,21 +31,4 @@ type ProvenHops struct {
 	Subnet netip.Prefix
 	// Nodes is sorted.
 	Nodes []NodeName
-}
-
-// AdvertisingNodes returns the nodes that any advertisement of a pool selects, sorted. They give
-// each other a second chance, also if they are drained or have no pod.
-func (c Config) AdvertisingNodes(pool PoolName) []NodeName {
-	var nodes []NodeName
-	for _, ad := range c.L2Advertisements {
-		if slices.Contains(ad.Pools, pool) {
-			nodes = append(nodes, ad.Nodes...)
-		}
-	}
-	for _, ad := range c.BGPAdvertisements {
-		if slices.Contains(ad.Pools, pool) {
-			nodes = append(nodes, ad.Nodes...)
-		}
-	}
-	return SortedSet(nodes)
 }

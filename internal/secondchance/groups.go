@@ -23,8 +23,9 @@ type Group struct {
 func Groups(c lb.Config, self lb.NodeName) (out []Group) {
 	fewerRanges := func(a, b lb.Pool) int { return cmp.Compare(len(a.Ranges), len(b.Ranges)) }
 	open := map[string]int{} // the last group of each IP family and list of nodes
+	ads := c.AdvertisementsByPool()
 	for _, pool := range slices.SortedStableFunc(slices.Values(c.Pools), fewerRanges) {
-		nodes := c.AdvertisingNodes(pool.Name)
+		nodes := ads[pool.Name].Nodes()
 		if !slices.Contains(nodes, self) {
 			continue
 		}

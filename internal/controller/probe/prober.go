@@ -192,7 +192,7 @@ func (p *prober) choose(latest *findings, addresses []netip.Addr, limit int) (ba
 		switch nodes := latest.speakersFor(a, len(latest.probers)); {
 		case latest.awaitsAdvertisement(a):
 			later = true
-		case nodes == nil && latest.usesLayer2(latest.View.PoolOf(lb.Service{}, a)):
+		case nodes == nil && len(latest.advertisements[latest.View.PoolOf(lb.Service{}, a)].Layer2) > 0:
 			unprobed = append(unprobed, a)
 		case nodes == nil:
 			withoutLayer2 = append(withoutLayer2, a)

@@ -18,6 +18,7 @@ type Survey struct{ latest atomic.Pointer[findings] }
 // findings is what one snapshot says about probes and conflicts. It is immutable.
 type findings struct {
 	*snapshot.Snapshot
+	advertisements map[lb.PoolName]lb.Advertisements
 	// probers are the ready nodes whose speakers can probe addresses. "conflicts" holds what they
 	// report about addresses in use.
 	probers   map[lb.NodeName]bool
@@ -30,10 +31,8 @@ type findings struct {
 // Observe takes a snapshot before that is published, so that no address of a new pool is handed out
 // without a probe.
 func (s *Survey) Observe(next *snapshot.Snapshot) {
-	f := &findings{Snapshot: next}
-	if before := s.latest.Load(); before != nil {
-		f.addPoolsSeen(before)
-	}
+	f := &findings{Snapshot: next, advertisements: next.Config.AdvertisementsByPool()}
+	f.addPoolsSeen(s.latest.Load())
 	if next.Complete {
 		f.addConflicts()
 	}
@@ -60,13 +59,16 @@ func (s *Survey) Conflicts() map[netip.Addr]lb.Conflict { return s.current().con
 func (s *findings) addPoolsSeen(before *findings) {
 	s.poolsSeen = map[lb.PoolName]time.Time{}
 	for _, pool := range s.Config.Pools {
-		old := before.Config.Pool(pool.Name)
-		hasNewRanges := old == nil || hasUnstoredNetwork(pool) && !hasUnstoredNetwork(*old)
-		if hasNewRanges {
-			s.poolsSeen[pool.Name] = time.Now()
-		} else {
-			s.poolsSeen[pool.Name] = before.poolsSeen[pool.Name]
+		if before == nil {
+			s.poolsSeen[pool.Name] = time.Time{}
+			continue
 		}
+		seen, isOld := before.poolsSeen[pool.Name]
+		hasNewRanges := !isOld || hasUnstoredNetwork(pool) && !hasUnstoredNetwork(*before.Config.Pool(pool.Name))
+		if hasNewRanges {
+			seen = time.Now()
+		}
+		s.poolsSeen[pool.Name] = seen
 	}
 }
 
@@ -101,16 +103,7 @@ func (s *findings) awaitsAdvertisement(a netip.Addr) bool {
 	if len(s.probers) == 0 || time.Since(s.poolsSeen[pool]) >= newPoolWait {
 		return false
 	}
-	isAdvertised := s.usesLayer2(pool) || s.usesBGP(pool)
-	return hasUnstoredNetwork(*s.Config.Pool(pool)) || !isAdvertised
-}
-
-func (s *findings) usesBGP(pool lb.PoolName) bool {
-	return slices.ContainsFunc(s.Config.BGPAdvertisements, func(ad lb.BGPAdvertisement) bool { return slices.Contains(ad.Pools, pool) })
-}
-
-func (s *findings) usesLayer2(pool lb.PoolName) bool {
-	return slices.ContainsFunc(s.Config.L2Advertisements, func(ad lb.L2Advertisement) bool { return slices.Contains(ad.Pools, pool) })
+	return hasUnstoredNetwork(*s.Config.Pool(pool)) || !s.advertisements[pool].Any()
 }
 
 // speakersFor returns up to "limit" speakers that can probe an address, sorted by name.

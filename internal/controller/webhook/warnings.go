@@ -92,7 +92,10 @@ func (r review) overlaps() (out []string) {
 		out = append(out, fmt.Sprintf("IPAddressPool %s can cut off the nodes: %s", r.name, pool.Nodes.Warning))
 	}
 	for _, other := range r.after.Pools {
-		if before := r.before.Pool(other.Name); other.Name != pool.Name && before != nil && len(other.Omitted) > len(before.Omitted) {
+		if other.Name == pool.Name || len(other.Omitted) == 0 {
+			continue
+		}
+		if before := r.before.Pool(other.Name); before != nil && len(other.Omitted) > len(before.Omitted) {
 			out = append(out, config.OmittedWarning(other))
 		}
 	}
@@ -130,25 +133,14 @@ func (r review) dangling() []config.Dangling {
 // pool causes no warning: most users create its advertisement right after the pool, from the same
 // file.
 func (r review) poolsWithoutAdvertisement() []string {
-	before := advertised(r.before)
-	after := advertised(r.after)
+	before := r.before.AdvertisementsByPool()
+	after := r.after.AdvertisementsByPool()
 	var out []string
 	for _, p := range r.after.Pools {
 		needsOne := p.Nodes == nil && !p.AnnouncedExternally
-		if needsOne && before.Has(p.Name) && !after.Has(p.Name) {
+		if needsOne && before[p.Name].Any() && !after[p.Name].Any() {
 			out = append(out, fmt.Sprintf("no advertisement selects IPAddressPool %s: no node will announce its addresses", p.Name))
 		}
-	}
-	return out
-}
-
-func advertised(c lb.Config) sets.Set[lb.PoolName] {
-	out := sets.New[lb.PoolName]()
-	for _, ad := range c.L2Advertisements {
-		out.Insert(ad.Pools...)
-	}
-	for _, ad := range c.BGPAdvertisements {
-		out.Insert(ad.Pools...)
 	}
 	return out
 }

@@ -58,7 +58,7 @@ func (c cluster) Losing(context.Context, lb.Config, lb.Config) ([]lb.ServiceKey,
 }
 
 // with returns a copy of the cluster that also has the given objects.
-func (c cluster) with(t *testing.T, manifests ...string) cluster {
+func (c cluster) with(t testing.TB, manifests ...string) cluster {
 	t.Helper()
 	for _, m := range manifests {
 		k, obj := parse(t, m)
@@ -72,7 +72,7 @@ func (c cluster) with(t *testing.T, manifests ...string) cluster {
 }
 
 // parse reads a one-line manifest, for example "BGPPeer p: {myASN: 1}".
-func parse(t *testing.T, manifest string) (kind, []byte) {
+func parse(t testing.TB, manifest string) (kind, []byte) {
 	t.Helper()
 	head, spec, _ := strings.Cut(manifest, ": ")
 	kindName, name, _ := strings.Cut(head, " ")
@@ -90,7 +90,7 @@ func parse(t *testing.T, manifest string) (kind, []byte) {
 
 // review returns the response to a change. A change is "create", "update" or "delete", followed by
 // a manifest.
-func (c cluster) review(t *testing.T, namespace, change string) admission.Response {
+func (c cluster) review(t testing.TB, namespace, change string) admission.Response {
 	t.Helper()
 	operation, manifest, _ := strings.Cut(change, " ")
 	k, raw := parse(t, manifest)

@@ -163,6 +163,7 @@ func (p *proposer) allowPorts(spec *v1beta1.NodeAddresses, pool *lb.Pool, users 
 // addAdvertisements adds an advertisement for each pool that has a wanted address, unless it has one.
 func (p *proposer) addAdvertisements(all []*candidate) {
 	configuration := p.parse()
+	ads := configuration.AdvertisementsByPool()
 	for _, pool := range configuration.Pools {
 		var used []netip.Addr
 		for _, c := range all {
@@ -170,8 +171,7 @@ func (p *proposer) addAdvertisements(all []*candidate) {
 			used = append(used, inPool...)
 		}
 		name := string(pool.Name)
-		hasLayer2 := slices.ContainsFunc(configuration.L2Advertisements, func(ad lb.L2Advertisement) bool { return slices.Contains(ad.Pools, pool.Name) })
-		hasBGP := slices.ContainsFunc(configuration.BGPAdvertisements, func(ad lb.BGPAdvertisement) bool { return slices.Contains(ad.Pools, pool.Name) })
+		hasLayer2, hasBGP := len(ads[pool.Name].Layer2) > 0, len(ads[pool.Name].BGP) > 0
 		isNew := slices.ContainsFunc(p.Pools, func(o v1beta1.IPAddressPool) bool { return o.Name == name })
 		switch {
 		case len(used) == 0, hasBGP, hasLayer2 && !isNew:

@@ -42,7 +42,7 @@ func firewallHints(d *diagnosis.Diagnosis, own []netip.Prefix) []diagnosis.Probl
 func routedService(d *diagnosis.Diagnosis, client netip.Addr, networks []netip.Prefix) (lb.ServiceKey, netip.Addr) {
 	for _, s := range d.Services {
 		for _, a := range s.Addresses {
-			_, bgp := diagnosis.AdvertisementsOf(s.RecordedPool(a), d.View.Config)
+			_, bgp := d.AdvertisementsOf(s.RecordedPool(a))
 			isOnLink := slices.ContainsFunc(networks, func(n netip.Prefix) bool { return n.Contains(a) })
 			if len(bgp) > 0 && a.Is4() == client.Is4() && !isOnLink {
 				return s.Key, a

@@ -67,7 +67,7 @@ func effectOfUpdate(d *diagnosis.Diagnosis, all []poolSurvival) string {
 		}
 	}
 	for _, pool := range d.View.Config.Pools {
-		_, overBGP := diagnosis.AdvertisementsOf(pool.Name, d.View.Config)
+		_, overBGP := d.AdvertisementsOf(pool.Name)
 		if len(overBGP) > 0 && pool.Nodes == nil && !slices.Contains(surviving, pool.Name) {
 			return breaks
 		}

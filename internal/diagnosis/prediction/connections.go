@@ -80,8 +80,9 @@ type ringChange struct {
 
 func ringChanges(before, after lb.Config) map[lb.PoolName]ringChange {
 	out := map[lb.PoolName]ringChange{}
+	oldAds, nextAds := before.AdvertisementsByPool(), after.AdvertisementsByPool()
 	for _, pool := range after.Pools {
-		old, next := before.AdvertisingNodes(pool.Name), after.AdvertisingNodes(pool.Name)
+		old, next := oldAds[pool.Name].Nodes(), nextAds[pool.Name].Nodes()
 		leaving := sets.New(old...).Delete(next...)
 		out[pool.Name] = ringChange{grows: len(next) > len(old)-len(leaving), leaving: sets.List(leaving)}
 	}

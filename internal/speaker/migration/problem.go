@@ -20,8 +20,9 @@ func problemOf(s lb.SecondChance, c lb.Config, self lb.NodeName, own []lb.Networ
 	case len(s.OmittedPools) > 0:
 		return fmt.Errorf("the filter has no room for pool %s", s.OmittedPools[0])
 	}
+	ads := c.AdvertisementsByPool()
 	for _, pool := range c.Pools {
-		nodes := c.AdvertisingNodes(pool.Name)
+		nodes := ads[pool.Name].Nodes()
 		if !slices.Contains(nodes, self) {
 			continue
 		}
