@@ -17,6 +17,7 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/config"
+	"github.com/herald-lb/herald/internal/controller/snapshot"
 	"github.com/herald-lb/herald/internal/kube"
 )
 
@@ -24,7 +25,8 @@ import (
 // pool. The controller therefore asks the API server before it assigns. A list shows all changes,
 // but the API server answers only one list in 100 ms. A read by name is quick, and shows whether a
 // pool is outdated, but not whether there is a further pool. So reads by name serve only between
-// two lists, while nobody works on the pools.
+// two lists, while nobody works on the pools. While pools keep changing, no answer matches the
+// loaded pools. A loaded change that is newer than the Service then ends its wait.
 
 const (
 	// poolsRecheck is how long a new Service waits before the pools are checked again. The wait
@@ -55,7 +57,7 @@ func (s *Writer) awaitOlderPools(ctx context.Context, svc *corev1.Service) (_ ti
 	c := &s.poolCheck
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.covers(svc) {
+	if c.covers(svc) || s.loaded.Load().HasNewerPools(svc) {
 		return 0, nil
 	}
 	var existing v1beta1.IPAddressPoolList
@@ -147,21 +149,22 @@ func hasLabels(known []config.Namespace, stored *corev1.Namespace) bool {
 }
 
 // awaitCurrent makes both checks for a load, which also assigns the new Services. It returns how long
-// to wait for newer objects. "withNew" holds the Namespaces of the new Services.
+// to wait for newer objects. "fresh" holds the new Services.
 //
 // It leaves poolCheck alone, because the workers still assign from the former pools.
-func (s *Writer) awaitCurrent(ctx context.Context, seen config.Objects, withNew map[string]bool) (time.Duration, error) {
-	if len(withNew) == 0 {
-		return 0, nil
+func (s *Writer) awaitCurrent(ctx context.Context, latest *snapshot.Snapshot, fresh []*corev1.Service) (time.Duration, error) {
+	seen := latest.Objects
+	mayLackChange := func(svc *corev1.Service) bool { return !latest.HasNewerPools(svc) }
+	if slices.ContainsFunc(fresh, mayLackChange) {
+		var pools v1beta1.IPAddressPoolList
+		if err := s.stored.List(ctx, &pools, client.InNamespace(s.namespace)); err != nil {
+			return 0, fmt.Errorf("read IPAddressPools: %w", err)
+		}
+		if !areCurrent(seen.Pools, pools.Items) {
+			return poolsRecheck, nil
+		}
 	}
-	var pools v1beta1.IPAddressPoolList
-	if err := s.stored.List(ctx, &pools, client.InNamespace(s.namespace)); err != nil {
-		return 0, fmt.Errorf("read IPAddressPools: %w", err)
-	}
-	if !areCurrent(seen.Pools, pools.Items) {
-		return poolsRecheck, nil
-	}
-	if !slices.ContainsFunc(seen.Pools, selectsNamespaces) {
+	if len(fresh) == 0 || !slices.ContainsFunc(seen.Pools, selectsNamespaces) {
 		return 0, nil
 	}
 	var namespaces corev1.NamespaceList
@@ -169,7 +172,8 @@ func (s *Writer) awaitCurrent(ctx context.Context, seen config.Objects, withNew 
 		return 0, fmt.Errorf("read Namespaces: %w", err)
 	}
 	for _, stored := range namespaces.Items {
-		if withNew[stored.Name] && !hasLabels(seen.Namespaces, &stored) {
+		isInside := func(svc *corev1.Service) bool { return svc.Namespace == stored.Name }
+		if slices.ContainsFunc(fresh, isInside) && !hasLabels(seen.Namespaces, &stored) {
 			return poolsRecheck, nil
 		}
 	}

@@ -118,3 +118,44 @@ func TestANewServiceKeepsItsTurnWhileThePoolsAreOutdated(t *testing.T) {
 	c.lookAtPools()
 	c.WantStatuses(map[string]string{"web": "192.0.2.1 blue", "pending": "192.0.2.2 green"})
 }
+
+// During a long "kubectl apply", the API server and the watch are always ahead of the snapshot.
+func TestAServiceWaitsOnlyForPoolsThatAreOlderThanItself(t *testing.T) {
+	for name, tc := range map[string]struct {
+		// The Service has the version 100.
+		poolVersion string
+		deleted     bool
+		snapshots   int
+		want        string
+	}{
+		"an older pool":                   {poolVersion: "99", snapshots: 1},
+		"a newer pool":                    {poolVersion: "101", snapshots: 1, want: "192.0.2.1 blue"},
+		"a newer deletion":                {poolVersion: "101", deleted: true, snapshots: 1, want: "192.0.2.1 blue"},
+		"a newer pool without snapshot":   {poolVersion: "101"},
+		"a version from before a restore": {poolVersion: "101", snapshots: 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			web := clustertest.Service("web", 0)
+			web.ResourceVersion = "100"
+			c := newCluster(t, web, clustertest.Pool("blue", "192.0.2.1/32"))
+			c.readCluster()
+			changed := &v1beta1.IPAddressPool{ObjectMeta: metav1.ObjectMeta{ResourceVersion: tc.poolVersion}}
+			if tc.deleted {
+				c.snapshots.Note(changed, nil)
+			} else {
+				c.snapshots.Note(nil, changed)
+			}
+			for range tc.snapshots {
+				if err := c.snapshots.Read(t.Context(), true); err != nil {
+					t.Fatal(err)
+				}
+			}
+			next := clustertest.Pool("next", "192.0.2.2/32")
+			next.UID = "next"
+			c.Create(next)
+			c.snapshots.Note(nil, next)
+			c.settle()
+			c.WantStatuses(map[string]string{"web": tc.want})
+		})
+	}
+}

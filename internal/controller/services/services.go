@@ -288,8 +288,8 @@ func (s *Writer) read(ctx context.Context, key lb.ServiceKey) (svc *corev1.Servi
 	switch loaded := s.loaded.Load(); {
 	case s.written.Pending(svc):
 		return nil, kube.MaxLag, nil
-	case loaded == nil, !s.snapshots.HasCurrentPools(loaded): // wait until the allocator has the current pools
-		return nil, cacheWait, nil
+	case loaded == nil, !s.snapshots.HasCurrentPools(loaded) && !loaded.HasNewerPools(svc):
+		return nil, cacheWait, nil // until the allocator has the changes that are older than the Service
 	case !loaded.Namespaces[svc.Namespace]:
 		// Wait for the Namespace, because pools select Services by Namespace labels. A Namespace
 		// that was deleted by force never appears in the cache, so this wait may never end. To
@@ -332,7 +332,7 @@ func (s *Writer) load(ctx context.Context) (wait time.Duration, err error) {
 	before := s.loaded.Load()
 	outdated, grace := s.allocator.Prepare(latest.Config, latest.Leftovers)
 	if outdated {
-		all, withNew, err := s.list(ctx, latest.Namespaces)
+		all, fresh, err := s.list(ctx, latest.Namespaces)
 		if err != nil {
 			return 0, fmt.Errorf("list Services: %w", err)
 		}
@@ -341,7 +341,7 @@ func (s *Writer) load(ctx context.Context) (wait time.Duration, err error) {
 				return 0, fmt.Errorf("list cached Services: %w", err)
 			}
 		}
-		if wait, err := s.awaitCurrent(ctx, latest.Objects, withNew); wait > 0 || err != nil {
+		if wait, err := s.awaitCurrent(ctx, latest, fresh); wait > 0 || err != nil {
 			return wait, err
 		}
 		s.allocator.Load(latest.Config, latest.Objects.Pools, all)
@@ -361,10 +361,8 @@ func (s *Writer) load(ctx context.Context) (wait time.Duration, err error) {
 
 // list returns all Services that Herald handles, except Services that have no address and whose
 // Namespace is not known yet. The first call reads from the API server, because the cache may lack
-// the last addresses that the previous leader assigned. "withNew" holds the Namespaces in which one
-// of these Services is new.
-func (s *Writer) list(ctx context.Context, namespaces map[string]bool) (out []lb.Service, withNew map[string]bool, err error) {
-	withNew = map[string]bool{}
+// the last addresses that the previous leader assigned. "fresh" holds those of them that are new.
+func (s *Writer) list(ctx context.Context, namespaces map[string]bool) (out []lb.Service, fresh []*corev1.Service, err error) {
 	first := s.loaded.Load() == nil
 	reader, option := s.client, client.ListOption(client.UnsafeDisableDeepCopy)
 	if first {
@@ -391,11 +389,11 @@ func (s *Writer) list(ctx context.Context, namespaces map[string]bool) (out []lb
 			}
 			out = append(out, read)
 			if isNew(svc) {
-				withNew[svc.Namespace] = true
+				fresh = append(fresh, &corev1.Service{ObjectMeta: svc.ObjectMeta}) // keeps no page in memory
 			}
 		}
 		return nil
 	}
 	err = kube.EachPage(ctx, reader, &corev1.ServiceList{}, add, option)
-	return out, withNew, err
+	return out, fresh, err
 }

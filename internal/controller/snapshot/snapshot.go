@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/resourceversion"
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/config"
@@ -31,6 +32,8 @@ type Snapshot struct {
 	// poolChanges and otherChanges are the values that the counters in [Source] had when this
 	// snapshot was read.
 	poolChanges, otherChanges uint64
+	// poolVersion is empty unless a pool has just changed, because a restore of etcd lowers versions.
+	poolVersion string
 	// HasPeers is false with MetalLB's RBAC roles, which do not permit the controller to watch
 	// BGPPeers.
 	HasPeers bool
@@ -44,6 +47,13 @@ type Snapshot struct {
 	// Planner explains why no node announces a Service, if all nodes are fit. Its input is View.
 	Planner *plan.Planner
 	View    plan.View
+}
+
+// HasNewerPools reports whether the snapshot has a change of a pool that is newer than a Service.
+// It then has all older ones, too: a watch keeps the order, and all versions come from one counter.
+func (s *Snapshot) HasNewerPools(svc *corev1.Service) bool {
+	order, err := resourceversion.CompareResourceVersion(svc.ResourceVersion, s.poolVersion)
+	return err == nil && order < 0
 }
 
 // isOutdatedBy reports whether the configuration has to be parsed again because of new

@@ -11,6 +11,7 @@ import (
 	"github.com/go-kit/log/level"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -45,6 +46,8 @@ type Source struct {
 	// assignment. otherChanges counts all other changes of the configuration. Neither counts
 	// changes in the state of nodes and sessions.
 	poolChanges, otherChanges atomic.Uint64
+	// poolVersion is the resource version of the last change of a pool, until a snapshot takes it.
+	poolVersion atomic.Pointer[string]
 	// edits counts the changes of Herald's own kinds.
 	edits atomic.Int64
 	// edited is the time at which the watch or the webhook last showed work on the configuration.
@@ -210,6 +213,9 @@ func (s *Source) Note(before, now client.Object) {
 		default:
 			s.otherChanges.Add(1)
 		}
+		if pool, ok := object.(*v1beta1.IPAddressPool); ok {
+			s.poolVersion.Store(&pool.ResourceVersion)
+		}
 	} else if node, ok := now.(*corev1.Node); ok && equalNodes(before.(*corev1.Node), node) {
 		return
 	}
@@ -243,6 +249,7 @@ func equalNodes(a, b *corev1.Node) bool {
 // at once.
 func (s *Source) Read(ctx context.Context, complete bool) error {
 	s.complete = complete
+	poolVersion := s.poolVersion.Swap(nil) // first, so that the counters and the cache include that change
 	poolChanges, otherChanges := s.poolChanges.Load(), s.otherChanges.Load()
 	var (
 		nodes    corev1.NodeList
@@ -258,6 +265,7 @@ func (s *Source) Read(ctx context.Context, complete bool) error {
 		return err
 	}
 	next := &Snapshot{Objects: objects, Complete: s.complete, poolChanges: poolChanges, otherChanges: otherChanges, Namespaces: map[string]bool{}}
+	next.poolVersion = ptr.Deref(poolVersion, "")
 	next.HasPeers = s.complete || s.watchesPeers
 	latest := s.latest.Load()
 	edited := latest == nil || latest.poolChanges != poolChanges || latest.otherChanges != otherChanges
