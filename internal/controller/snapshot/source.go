@@ -320,19 +320,15 @@ func (s *Source) ProblemMetrics() map[string]int {
 	return out
 }
 
-// Objects returns the configuration of the latest snapshot. If the configuration has changed since
-// that snapshot, Objects reads the cache, because waiting for the next snapshot would slow down
-// "kubectl apply". If "fresh" is true, Objects reads from the API server. The webhook sets "fresh"
+// Objects reads the configuration from the cache, because waiting for the next snapshot would slow
+// down "kubectl apply". If "fresh" is true, it reads from the API server. The webhook sets "fresh"
 // before it denies a change.
 func (s *Source) Objects(ctx context.Context, fresh bool) (config.Objects, error) {
 	s.edited.Store(new(time.Now()))
 	latest := s.latest.Load()
 	source := s.cache
-	switch {
-	case fresh || latest == nil || !latest.Complete:
+	if fresh || latest == nil || !latest.Complete {
 		source = s.stored
-	case latest.poolChanges == s.poolChanges.Load() && latest.otherChanges == s.otherChanges.Load():
-		return latest.Objects, nil
 	}
 	objects, err := kube.Configuration(ctx, source, s.namespace, "")
 	if latest != nil {

@@ -190,23 +190,18 @@ func TestTheWebhookReadsNodesNamespacesAndOnlyHeraldsConfiguration(t *testing.T)
 	}
 }
 
-func TestTheWebhookUsesTheSnapshotUntilTheConfigurationChanges(t *testing.T) {
+func TestTheWebhookWaitsForNoSnapshot(t *testing.T) {
 	c := clustertest.New(t, clustertest.Pool("blue", "192.0.2.0/24"))
 	s := sourceFor(c)
 	mustRead(t, s)
-	check := func(when string, fresh bool, want int) {
-		t.Helper()
+	c.Create(clustertest.Pool("green", "198.51.100.0/24"))
+	s.stored = clustertest.New(t).API // the cache has not seen that both are deleted
+	for fresh, want := range map[bool]int{false: 2, true: 0} {
 		got, err := s.Objects(t.Context(), fresh)
 		if err != nil || len(got.Pools) != want {
-			t.Errorf("%s: %d pools, want %d; error: %v", when, len(got.Pools), want, err)
+			t.Errorf("fresh: %t: %d pools, want %d; error: %v", fresh, len(got.Pools), want, err)
 		}
 	}
-	green := clustertest.Pool("green", "198.51.100.0/24")
-	c.Create(green)
-	check("before the informer reports the new pool", false, 1)
-	check("when the webhook asks for fresh objects", true, 2)
-	s.Note(nil, green)
-	check("before the next snapshot", false, 2)
 }
 
 func TestWritesOfTheLastValidVersionsHoldUpNoService(t *testing.T) {
