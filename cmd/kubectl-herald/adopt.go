@@ -6,9 +6,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
@@ -102,38 +100,28 @@ func printComments(out io.Writer, texts []string) {
 func (a *app) printCommands(changes []adoption.Change) {
 	kubectl := "kubectl"
 	if file := *a.flags.KubeConfig; file != "" {
-		kubectl += " " + shellWord("--kubeconfig="+file)
+		kubectl += " " + diagnosis.ShellWord("--kubeconfig="+file)
 	}
 	if name := *a.flags.Context; name != "" {
-		kubectl += " " + shellWord("--context="+name)
+		kubectl += " " + diagnosis.ShellWord("--context="+name)
 	}
 	fmt.Fprintln(a.Out, "set -e")
 	for _, c := range changes {
-		service := fmt.Sprintf("-n %s %s", shellWord(c.Namespace), shellWord("service/"+c.Name))
+		service := fmt.Sprintf("-n %s %s", diagnosis.ShellWord(c.Namespace), diagnosis.ShellWord("service/"+c.Name))
 		if c.RemovesLoadBalancerIP { // in one request, so that the Service always requests an address
 			// Strings always have a JSON form.
 			patch, _ := json.Marshal(map[string]any{
 				"metadata": map[string]any{"annotations": c.Annotations}, "spec": map[string]any{"loadBalancerIP": nil},
 			})
-			fmt.Fprintf(a.Out, "%s patch %s --type=merge --patch %s\n", kubectl, service, shellWord(string(patch)))
+			fmt.Fprintf(a.Out, "%s patch %s --type=merge --patch %s\n", kubectl, service, diagnosis.ShellWord(string(patch)))
 			continue
 		}
 		fmt.Fprintf(a.Out, "%s annotate --overwrite %s", kubectl, service)
 		for _, key := range slices.Sorted(maps.Keys(c.Annotations)) {
-			fmt.Fprint(a.Out, " ", shellWord(key+"="+c.Annotations[key]))
+			fmt.Fprint(a.Out, " ", diagnosis.ShellWord(key+"="+c.Annotations[key]))
 		}
 		fmt.Fprintln(a.Out)
 	}
-}
-
-var plainWord = regexp.MustCompile(`^[\w.,:/=-]+$`)
-
-// shellWord quotes a text for a POSIX shell.
-func shellWord(text string) string {
-	if plainWord.MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
 // printManifests prints the Services first, so that they have their requests when the pools appear.

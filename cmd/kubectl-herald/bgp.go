@@ -59,21 +59,13 @@ func printSessions(p printer, s diagnosis.Sessions) {
 			problems = append(problems, *session.Problem)
 		}
 		rows = append(rows, []string{
-			string(session.Peer), string(session.Node), asnText(session.NodeASN), session.Router,
+			string(session.Peer), string(session.Node), unlessZero(session.NodeASN), session.Router,
 			session.Families, session.State, since, session.BFD, fmt.Sprint(session.Routes), lastError,
 		})
 	}
 	p.table([]string{"PEER", "NODE", "NODE AS", "ROUTER", "FAMILIES", "STATE", "SINCE", "BFD", "ROUTES", "LAST ERROR"}, rows)
 	p.problems(problems)
 	p.unreadable(s.Unreadable)
-}
-
-// asnText returns "" for 0.
-func asnText(asn uint32) string {
-	if asn == 0 {
-		return ""
-	}
-	return fmt.Sprint(asn)
 }
 
 func printRoutes(p printer, all diagnosis.Routes) {

@@ -109,7 +109,7 @@ func printSessionChanges(p printer, all []prediction.SessionChange) {
 			effect = "none"
 			router = s.Router
 		}
-		rows = append(rows, []string{effect, string(s.Peer), string(s.Node), asnText(s.NodeASN), router, s.Unopened})
+		rows = append(rows, []string{effect, string(s.Peer), string(s.Node), unlessZero(s.NodeASN), router, s.Unopened})
 	}
 	p.table([]string{"SESSION", "PEER", "NODE", "NODE AS", "ROUTER", "WHY"}, rows)
 }

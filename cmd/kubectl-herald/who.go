@@ -94,7 +94,7 @@ func printAnnouncements(p printer, a diagnosis.Announcements) {
 }
 
 // unlessZero returns n as text, or "" if n is 0. A table then omits a column that has only zeros.
-func unlessZero(n int) string {
+func unlessZero[N int | uint32](n N) string {
 	if n == 0 {
 		return ""
 	}

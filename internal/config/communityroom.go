@@ -49,13 +49,13 @@ func alwaysAddsCommunities(ad lb.BGPAdvertisement) bool {
 func (c communityRoom) check(
 	r *objectReport, pool lb.PoolName, prefixes poolPrefixes, nodes []lb.NodeName,
 ) (fitting []lb.NodeName) {
-	ofPool := selected(c.others, func(ad lb.BGPAdvertisement) bool { return inSorted(ad.Pools, pool) })
+	ofPool := selected(c.others, func(ad lb.BGPAdvertisement) bool { return lb.InSorted(ad.Pools, pool) })
 	if c.fitsBeside(ofPool) {
 		return nodes
 	}
 	var crowded []lb.BGPAdvertisement
 	for _, node := range nodes {
-		onNode := selected(ofPool, func(ad lb.BGPAdvertisement) bool { return inSorted(ad.Nodes, node) })
+		onNode := selected(ofPool, func(ad lb.BGPAdvertisement) bool { return lb.InSorted(ad.Nodes, node) })
 		if found := c.crowdedRoute(onNode, prefixes); found != nil {
 			crowded = found
 		} else {
@@ -103,9 +103,4 @@ func (c communityRoom) fitsBeside(others []lb.BGPAdvertisement) bool {
 
 func selected(ads []lb.BGPAdvertisement, keep func(lb.BGPAdvertisement) bool) []lb.BGPAdvertisement {
 	return slices.DeleteFunc(slices.Clone(ads), func(ad lb.BGPAdvertisement) bool { return !keep(ad) })
-}
-
-func inSorted[T ~string](sorted []T, name T) bool {
-	_, found := slices.BinarySearch(sorted, name)
-	return found
 }

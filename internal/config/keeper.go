@@ -42,9 +42,9 @@ type history struct {
 	replaced map[lb.ObjectRef]bool
 	// references holds the references of each last valid version that is in use.
 	references map[lb.ObjectRef]references
-	// deletedPools holds the labels of deleted pools by name. Advertisements still select these
-	// pools, so each of their addresses stays announced until a new pool contains that address.
-	deletedPools map[string]map[string]string
+	// recordedPools holds the labels of the RecordedPools. Advertisements still select deleted ones,
+	// so each of their addresses stays announced until a new pool contains that address.
+	recordedPools map[string]map[string]string
 }
 
 // Parse is like the package-level function Parse, but keeps last valid versions in use. It returns
@@ -96,18 +96,6 @@ func (k *Keeper) rememberPools(pools []v1beta1.IPAddressPool) {
 	maps.Copy(k.poolLabels, poolLabels(pools))
 }
 
-// deletedPools returns the labels of the deleted pools that Services still record as the source of
-// their addresses.
-func (k *Keeper) deletedPools(o Objects) map[string]map[string]string {
-	existing, deleted := poolLabels(o.Pools), map[string]map[string]string{}
-	for _, name := range o.RecordedPools {
-		if _, exists := existing[name]; !exists {
-			deleted[name] = k.poolLabels[name]
-		}
-	}
-	return deleted
-}
-
 // causes returns the problems that are not known yet, except those that may be a consequence of
 // other problems. For example, the problem of a peer may disappear when the last valid version of
 // its BFDProfile is used.
@@ -144,7 +132,10 @@ func (k *Keeper) replaceInvalid(o Objects, problems []lb.Problem) Objects {
 	o = o.clone()
 	o.history = history{
 		inUse: map[lb.ObjectRef]bool{}, replaced: map[lb.ObjectRef]bool{}, references: map[lb.ObjectRef]references{},
-		deletedPools: k.deletedPools(o),
+		recordedPools: map[string]map[string]string{},
+	}
+	for _, name := range o.RecordedPools {
+		o.history.recordedPools[name] = k.poolLabels[name]
 	}
 	withProblem := objectsOf(problems)
 	for ref, object := range o.All() {

@@ -88,7 +88,7 @@ func parse(o Objects) (lb.Config, []lb.Problem, references) {
 		Secrets:     secretsByName(o.Secrets),
 		Pools:       poolLabels(o.Pools),
 	}
-	maps.Copy(refs.Pools, o.history.deletedPools)
+	maps.Copy(refs.Pools, o.history.recordedPools)
 	c.L2Advertisements = parseL2Advertisements(&r, o, refs)
 	c.Peers = parsePeers(&r, o, refs)
 	needed := o.ClusterAddresses(c.Peers)
@@ -159,21 +159,12 @@ type Object interface {
 // All yields every object that can have problems.
 func (o Objects) All() iter.Seq2[lb.ObjectRef, Object] {
 	return func(yield func(lb.ObjectRef, Object) bool) {
-		kinds := []iter.Seq2[lb.ObjectRef, Object]{
-			each(poolKind, o.Pools),
-			each(l2AdvertisementKind, o.L2Advertisements),
-			each(peerKind, o.Peers),
-			each(bgpAdvertisementKind, o.BGPAdvertisements),
-			each(bfdProfileKind, o.BFDProfiles),
-			each(communityKind, o.Communities),
-		}
-		for _, objects := range kinds {
-			for ref, object := range objects {
-				if !yield(ref, object) {
-					return
-				}
-			}
-		}
+		_ = each(poolKind, o.Pools, yield) &&
+			each(l2AdvertisementKind, o.L2Advertisements, yield) &&
+			each(peerKind, o.Peers, yield) &&
+			each(bgpAdvertisementKind, o.BGPAdvertisements, yield) &&
+			each(bfdProfileKind, o.BFDProfiles, yield) &&
+			each(communityKind, o.Communities, yield)
 	}
 }
 
@@ -195,16 +186,14 @@ type object[T any] interface {
 	Object
 }
 
-// each yields the objects of one kind.
-func each[T any, P object[T]](kind string, items []T) iter.Seq2[lb.ObjectRef, Object] {
-	return func(yield func(lb.ObjectRef, Object) bool) {
-		for i := range items {
-			o := P(&items[i])
-			if !yield(refTo(kind, o), o) {
-				return
-			}
+// each yields the objects of one kind. It returns false as soon as yield does.
+func each[T any, P object[T]](kind string, items []T, yield func(lb.ObjectRef, Object) bool) bool {
+	for i := range items {
+		if o := P(&items[i]); !yield(refTo(kind, o), o) {
+			return false
 		}
 	}
+	return true
 }
 
 func refTo(kind string, o metav1.Object) lb.ObjectRef {

@@ -95,7 +95,7 @@ func (o Objects) checkAttributes(
 ) (free []lb.NodeName, contradicts bool) {
 	for _, other := range before {
 		field, value, theirs := ad.Attributes.Conflict(other.Attributes)
-		if field == "" || !slices.Contains(other.Pools, pool) || !o.makeSameRoutes(ad, other, prefixes) {
+		if field == "" || !lb.InSorted(other.Pools, pool) || !o.makeSameRoutes(ad, other, prefixes) {
 			continue
 		}
 		if !contradicts {
@@ -104,7 +104,7 @@ func (o Objects) checkAttributes(
 				field, value, theirs, other.Name, pool)
 		}
 		contradicts = true
-		isTaken := func(node lb.NodeName) bool { return slices.Contains(other.Nodes, node) }
+		isTaken := func(node lb.NodeName) bool { return lb.InSorted(other.Nodes, node) }
 		ad.Nodes = slices.DeleteFunc(slices.Clone(ad.Nodes), isTaken)
 	}
 	return ad.Nodes, contradicts

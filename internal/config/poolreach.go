@@ -70,7 +70,7 @@ func (s networkSurvey) hasReported(node lb.NodeName) bool {
 // answers reports whether an advertisement lets a node answer in a network that matches. A node
 // without a report may have any network.
 func (s networkSurvey) answers(ad *lb.L2Advertisement, node lb.NodeName, matches func(lb.Network) bool) bool {
-	_, selected := slices.BinarySearch(ad.Nodes, node)
+	selected := lb.InSorted(ad.Nodes, node)
 	if !selected || !s.hasReported(node) {
 		return selected
 	}

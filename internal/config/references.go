@@ -41,14 +41,7 @@ func (r references) selectedPools(raw []v1beta1.LabelSelector) map[string]map[st
 	if len(raw) == 0 {
 		return nil
 	}
-	out := map[string]map[string]string{}
-	selectors := (&report{}).forObject(lb.ObjectRef{}).selectors("", raw)
-	for name, labels := range r.Pools {
-		if selectors.Match(labels) {
-			out[name] = labels
-		}
-	}
-	return out
+	return only(r.Pools, poolSelection{selectors: raw}.among(r)...)
 }
 
 // poolLabels returns the labels of pools by name.
@@ -60,11 +53,11 @@ func poolLabels(pools []v1beta1.IPAddressPool) map[string]map[string]string {
 	return out
 }
 
-func only[V any](all map[string]V, names ...string) map[string]V {
+func only[N ~string, V any](all map[string]V, names ...N) map[string]V {
 	out := map[string]V{}
 	for _, name := range names {
-		if v, ok := all[name]; ok {
-			out[name] = v
+		if v, ok := all[string(name)]; ok {
+			out[string(name)] = v
 		}
 	}
 	return out

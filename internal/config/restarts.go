@@ -56,7 +56,7 @@ func (p Peering) on(peer lb.Peer) map[lb.NodeName]lb.Peer {
 		if peer.MyASNFrom.IsSet() {
 			own.MyASN, _ = peer.MyASNFrom.Of(node) // 0 after an error
 		}
-		if inSorted(peer.Nodes, node.Name) && own.MyASN != 0 {
+		if lb.InSorted(peer.Nodes, node.Name) && own.MyASN != 0 {
 			out[node.Name] = own
 		}
 	}

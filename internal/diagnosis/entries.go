@@ -57,8 +57,7 @@ func (s *Survivals) entriesOverBGP(ads []lb.BGPAdvertisement, a netip.Addr) entr
 				continue
 			}
 			for _, node := range peer.Nodes {
-				_, selected := slices.BinarySearch(ad.Nodes, node)
-				if !selected || !s.serving[node] || s.d.hasLostLinkTo(node, peer) {
+				if !lb.InSorted(ad.Nodes, node) || !s.serving[node] || s.d.hasLostLinkTo(node, peer) {
 					continue
 				}
 				links := s.d.linksTo(node, peer.Address)

@@ -114,10 +114,10 @@ func (w *wayBack) checkValues() {
 func (w *wayBack) checkIPv6() {
 	for _, pool := range w.View.Config.Pools {
 		hasIPv6 := slices.ContainsFunc(pool.Ranges, func(r lb.Range) bool { return r.First.Is6() })
-		for _, ad := range w.View.Config.BGPAdvertisements {
-			if !hasIPv6 || !slices.Contains(ad.Pools, pool.Name) {
-				continue
-			}
+		if !hasIPv6 {
+			continue
+		}
+		for _, ad := range w.advertisements[pool.Name].BGP {
 			w.needsEdit("IPAddressPool", string(pool.Name), native, "IPv6 addresses over BGP", "Remove them, or announce the pool only over layer 2.")
 			for _, p := range w.View.Config.Peers {
 				if p.BFD != nil && p.BFD.EchoMode && ad.SelectsPeer(p.Name) {

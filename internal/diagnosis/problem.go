@@ -71,7 +71,7 @@ func GetCommand(namespace, objects string) string {
 
 // objectCommand returns the command that shows one object.
 func objectCommand(namespace, kind, name string) string {
-	return GetCommand(namespace, resourceOf(kind)+" "+shellWord(name)+" -o yaml")
+	return GetCommand(namespace, resourceOf(kind)+" "+ShellWord(name)+" -o yaml")
 }
 
 // resourceOf names a kind for kubectl. It adds the API group, because other programs have kinds of

@@ -92,7 +92,7 @@ func (d *Diagnosis) routesLostToFRRK8s() []Problem {
 	for _, p := range d.View.Config.Peers {
 		if !p.GracefulRestart || p.RestartTime < startTime {
 			names = append(names, string(p.Name))
-			words = append(words, shellWord(string(p.Name)))
+			words = append(words, ShellWord(string(p.Name)))
 		}
 	}
 	if names == nil {
@@ -102,7 +102,7 @@ func (d *Diagnosis) routesLostToFRRK8s() []Problem {
 		Message: "the routes of BGPPeer " + lb.JoinNames(names) + " would be gone for a minute or more while frr-k8s starts",
 		Remedy:  "Turn on graceful restart with its default gracefulRestartTime of 120s, and wait a minute.",
 		Fix: fmt.Sprintf("kubectl -n %s patch %s %s --type merge -p %s",
-			shellWord(d.Namespace), resourceOf("BGPPeer"), strings.Join(words, " "), shellWord(patch)),
+			ShellWord(d.Namespace), resourceOf("BGPPeer"), strings.Join(words, " "), ShellWord(patch)),
 	}}
 }
 
@@ -154,7 +154,7 @@ func (f finding) problem(names []string) Problem {
 	names = lb.SortedSet(names)
 	objects := resourceOf(f.kind)
 	for _, name := range names {
-		objects += " " + shellWord(name)
+		objects += " " + ShellWord(name)
 	}
 	effect := "refuse"
 	if f.fate == ignored {
@@ -163,24 +163,24 @@ func (f finding) problem(names []string) Problem {
 	p := Problem{Message: fmt.Sprintf("MetalLB would %s %s in %s %s", effect, f.what, f.kind, lb.JoinNames(names))}
 	if f.fate == needsEdit {
 		p.Remedy = f.text
-		p.Command = GetCommand(shellWord(f.namespace), objects+" -o yaml")
+		p.Command = GetCommand(ShellWord(f.namespace), objects+" -o yaml")
 		return p
 	}
 	p.Remedy = "Run the command, and change your files, too. Afterwards, " + f.text + "."
-	p.Fix = fmt.Sprintf("kubectl -n %s %s %s%s", shellWord(f.namespace), f.verb, objects, f.flags)
+	p.Fix = fmt.Sprintf("kubectl -n %s %s %s%s", ShellWord(f.namespace), f.verb, objects, f.flags)
 	return p
 }
 
 // patchFlags returns the flags of "kubectl patch" that set a field of the spec. Nil removes it.
 func patchFlags(field string, value []string) string {
 	patch, _ := json.Marshal(map[string]any{"spec": map[string]any{field: value}}) // only strings
-	return " --type merge -p " + shellWord(string(patch))
+	return " --type merge -p " + ShellWord(string(patch))
 }
 
-var plainWord = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]*$`)
+var plainWord = regexp.MustCompile(`^[\w.,:/=-]+$`)
 
-// shellWord quotes a text for a POSIX shell, unless it is an ordinary name.
-func shellWord(text string) string {
+// ShellWord quotes a text for a POSIX shell, unless it has only ordinary characters.
+func ShellWord(text string) string {
 	if plainWord.MatchString(text) {
 		return text
 	}

@@ -39,6 +39,12 @@ func SortedSet[T cmp.Ordered](values []T) []T {
 // maxNames is the number of names that a message shows from a long list.
 const maxNames = 5
 
+// InSorted reports whether a sorted list has a value.
+func InSorted[T cmp.Ordered](sorted []T, value T) bool {
+	_, found := slices.BinarySearch(sorted, value)
+	return found
+}
+
 // SetList stores a list in a map. It deletes the key of an empty list, so that the map does not grow.
 func SetList[K comparable, V any](m map[K][]V, key K, list []V) {
 	if len(list) == 0 {

@@ -71,7 +71,7 @@ func onNode(ads []l2Advertisement, node lb.NodeName) []l2Advertisement {
 func score(ads []l2Advertisement, node lb.NodeName) (sum int64) {
 	for _, ad := range ads {
 		for _, pref := range ad.Preferences {
-			if contains(pref.Nodes, node) {
+			if lb.InSorted(pref.Nodes, node) {
 				sum += int64(pref.Weight)
 			}
 		}

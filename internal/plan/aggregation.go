@@ -42,9 +42,9 @@ func (p *Planner) hasHostRoutes(a netip.Addr, aggregated lb.BGPAdvertisement, ad
 		}
 		for _, node := range aggregated.Nodes {
 			isHostRoute := func(ad lb.BGPAdvertisement) bool {
-				return ad.Prefix(a).IsSingleIP() && ad.SelectsPeer(peer.Name) && contains(ad.Nodes, node)
+				return ad.Prefix(a).IsSingleIP() && ad.SelectsPeer(peer.Name) && lb.InSorted(ad.Nodes, node)
 			}
-			if contains(peer.Nodes, node) && !slices.ContainsFunc(ads, isHostRoute) {
+			if lb.InSorted(peer.Nodes, node) && !slices.ContainsFunc(ads, isHostRoute) {
 				return false
 			}
 		}

@@ -32,7 +32,7 @@ func newBGPPlanner(v *View) bgpPlanner {
 	b := bgpPlanner{view: v, byPool: map[lb.PoolName][]bgpAdvertisement{}, blocked: blocked(v)}
 	b.draining = v.Draining && b.blocked.Reason == lb.NodeLabeledExcludeBalancers
 	for _, ad := range v.Config.BGPAdvertisements {
-		if !contains(ad.Nodes, v.Node) {
+		if !lb.InSorted(ad.Nodes, v.Node) {
 			continue
 		}
 		if b.draining {
@@ -65,7 +65,7 @@ func blocked(v *View) lb.BGPVerdict {
 func selectedPeers(ad lb.BGPAdvertisement, v *View, family netip.Addr) []lb.PeerName {
 	var out []lb.PeerName
 	for _, p := range v.Config.Peers {
-		if ad.SelectsPeer(p.Name) && contains(p.Nodes, v.Node) && p.CarriesFamily(family) {
+		if ad.SelectsPeer(p.Name) && lb.InSorted(p.Nodes, v.Node) && p.CarriesFamily(family) {
 			out = append(out, p.Name)
 		}
 	}
@@ -84,7 +84,7 @@ func (a bgpAdvertisement) peersFor(addr netip.Addr) []lb.PeerName {
 func (p *bgpPlanner) Peers() []lb.Peer {
 	var out []lb.Peer
 	for _, peer := range p.view.Config.Peers {
-		if contains(peer.Nodes, p.view.Node) {
+		if lb.InSorted(peer.Nodes, p.view.Node) {
 			out = append(out, peer)
 		}
 	}
@@ -161,7 +161,7 @@ func (p *bgpPlanner) served(svc lb.Service, endpoints []lb.Endpoint, treat func(
 			withheld = Unannounced{lb.ConflictingAdvertisements, conflict}
 		}
 		switch {
-		case svc.LocalTraffic && !contains(ServingNodes(family), p.view.Node):
+		case svc.LocalTraffic && !lb.InSorted(ServingNodes(family), p.view.Node):
 			skipped = append(skipped, lb.SkippedAddress{
 				Address: a, Reason: lb.NoLocalEndpoints,
 				Message: "externalTrafficPolicy is Local, and this node has no " + kind + " endpoint",

@@ -115,7 +115,7 @@ func (p *layer2Planner) withoutMetalLB(permitted []candidate, svc lb.Service) []
 	if len(p.metalLB) == 0 {
 		return permitted
 	}
-	isMetalLB := func(c candidate) bool { return contains(p.metalLB, c.node) }
+	isMetalLB := func(c candidate) bool { return lb.InSorted(p.metalLB, c.node) }
 	others := slices.DeleteFunc(slices.Clone(permitted), isMetalLB)
 	if len(others) == 0 || len(others) == len(permitted) {
 		return permitted
@@ -132,7 +132,7 @@ func (p *layer2Planner) withoutMetalLB(permitted []candidate, svc lb.Service) []
 // its elements.
 func (p *layer2Planner) withBestReach(permitted []candidate, ads []l2Advertisement, a netip.Addr) (best candidates) {
 	for _, c := range permitted {
-		if contains(p.cordoned, c.node) {
+		if lb.InSorted(p.cordoned, c.node) {
 			c.score -= cordonPenalty // must come after withoutMetalLB, because MetalLB's election ignores a cordon
 		}
 		r := p.reach(ads, c.node, a)

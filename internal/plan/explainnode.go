@@ -23,7 +23,7 @@ func (p *Planner) ExplainNode(node lb.NodeName, s ServiceEndpoints) Unannounced 
 		return Unannounced{lb.NoMatchingAdvertisement, "no L2Advertisement selects the pool, the Service and this node"}
 	case p.refusesSharing(s.Service, ads):
 		return Unannounced{lb.SharedIPWithServiceSelector, sharedWithSelector}
-	case !contains(p.eligible, node):
+	case !lb.InSorted(p.eligible, node):
 		reason := p.blockerOf(node)
 		for _, b := range nodeBlockers {
 			if b.Reason == reason {

@@ -70,7 +70,7 @@ func (p *layer2Planner) penalizeGrades(among []candidate, s ServiceEndpoints, a 
 // seemsExcluded reports whether only its Node object keeps this node from being eligible. That
 // object may be stale.
 func (p *layer2Planner) seemsExcluded() bool {
-	return !contains(p.eligible, p.view.Node) && slices.Contains(p.view.Speakers, p.view.Node)
+	return !lb.InSorted(p.eligible, p.view.Node) && slices.Contains(p.view.Speakers, p.view.Node)
 }
 
 // followAdvice returns the candidates that lead to the owner that the other speakers elect, as far
@@ -114,7 +114,7 @@ func (p *Planner) advertisers(s ServiceEndpoints, a netip.Addr) (out []lb.NodeNa
 		}
 		for _, node := range ad.Nodes {
 			serves := !s.Service.LocalTraffic || servesOn(node, endpoints)
-			if serves && contains(p.eligible, node) && p.hasSession(node, ad, a) {
+			if serves && lb.InSorted(p.eligible, node) && p.hasSession(node, ad, a) {
 				out = append(out, node)
 			}
 		}

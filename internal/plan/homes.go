@@ -26,7 +26,7 @@ func (p *Planner) Homes(group []ServiceEndpoints, i int, isAway func(lb.NodeName
 	}
 	planner := p.forHomes()
 	restarts := func(home lb.AddressOwner) bool {
-		return !contains(planner.eligible, home.Node) && !isAway(home.Node) && !p.Excludes(home.Node)
+		return !lb.InSorted(planner.eligible, home.Node) && !isAway(home.Node) && !p.Excludes(home.Node)
 	}
 	if slices.ContainsFunc(svc.Homes, restarts) {
 		return svc.Homes
@@ -49,7 +49,7 @@ func (p *Planner) forHomes() *layer2Planner {
 	view.OneOwner = false
 	planner.view = &view
 	if len(p.metalLB) < len(p.eligible) {
-		planner.eligible = slices.DeleteFunc(slices.Clone(p.eligible), func(n lb.NodeName) bool { return contains(p.metalLB, n) })
+		planner.eligible = slices.DeleteFunc(slices.Clone(p.eligible), func(n lb.NodeName) bool { return lb.InSorted(p.metalLB, n) })
 	}
 	planner.metalLB = nil
 	return &planner

@@ -124,8 +124,3 @@ func ServingNodes(endpoints []lb.Endpoint) []lb.NodeName {
 	}
 	return lb.SortedSet(out)
 }
-
-func contains(sorted []lb.NodeName, node lb.NodeName) bool {
-	_, found := slices.BinarySearch(sorted, node)
-	return found
-}

@@ -23,7 +23,7 @@ func (p *bgpPlanner) Relays(s *ServiceEndpoints) (out []lb.Relay) {
 			}
 			nodes := ad.Nodes
 			if s.Service.LocalTraffic {
-				notSelected := func(node lb.NodeName) bool { return !contains(ad.Nodes, node) }
+				notSelected := func(node lb.NodeName) bool { return !lb.InSorted(ad.Nodes, node) }
 				nodes = slices.DeleteFunc(ServingNodes(endpointsFor(a, s.Endpoints)), notSelected)
 			}
 			out = append(out, lb.Relay{Address: a, Nodes: nodes})

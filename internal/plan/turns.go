@@ -28,7 +28,7 @@ func (p *bgpPlanner) Turns(services iter.Seq[*ServiceEndpoints]) map[lb.PeerName
 func (p *bgpPlanner) partners(group lb.TurnGroup, services iter.Seq[*ServiceEndpoints]) map[lb.NodeName][]lb.NodeName {
 	advertises := map[lb.NodeName]bool{}
 	for _, n := range p.view.Nodes {
-		advertises[n.Name] = contains(group.Nodes, n.Name) && p.view.Obstacle(n) == ""
+		advertises[n.Name] = lb.InSorted(group.Nodes, n.Name) && p.view.Obstacle(n) == ""
 	}
 	out := map[lb.NodeName][]lb.NodeName{}
 	separate := func(nodes []lb.NodeName) {

@@ -124,7 +124,7 @@ func (p *Planner) withEndpoints(e explanation, svc lb.Service, endpoints []lb.En
 	nodes := e.nodes
 	if svc.LocalTraffic {
 		serving := ServingNodes(endpoints)
-		nodes = slices.DeleteFunc(slices.Clone(nodes), func(n lb.NodeName) bool { return !contains(serving, n) })
+		nodes = slices.DeleteFunc(slices.Clone(nodes), func(n lb.NodeName) bool { return !lb.InSorted(serving, n) })
 	}
 	if len(nodes) == 0 {
 		return p.whyNotFromPods(e, ServingNodes(endpoints))
@@ -143,8 +143,8 @@ func (p *Planner) whyNotFromPods(e explanation, serving []lb.NodeName) explanati
 	for _, node := range serving {
 		obstacle := lb.NoLocalEndpoints
 		switch {
-		case !contains(e.selected, node):
-		case !contains(p.eligible, node):
+		case !lb.InSorted(e.selected, node):
+		case !lb.InSorted(p.eligible, node):
 			obstacle = p.blockerOf(node)
 		default:
 			obstacle = lb.NoMatchingPeer
@@ -266,7 +266,7 @@ func (p *Planner) whyNoPeer(a netip.Addr, ads []lb.BGPAdvertisement, nodes []lb.
 		if !isSelected(peer.Name) {
 			continue
 		}
-		if slices.ContainsFunc(nodes, func(n lb.NodeName) bool { return contains(peer.Nodes, n) }) {
+		if slices.ContainsFunc(nodes, func(n lb.NodeName) bool { return lb.InSorted(peer.Nodes, n) }) {
 			return Unannounced{lb.NoMatchingPeer, noPeerFor(a, " on "+where)}
 		}
 		elsewhere = append(elsewhere, peer.Name)
@@ -345,7 +345,7 @@ func (p *Planner) ableNodes(nodes []lb.NodeName) ([]lb.NodeName, explanation) {
 	blocked := map[lb.Reason][]lb.NodeName{}
 	var able []lb.NodeName
 	for _, name := range nodes {
-		if contains(p.eligible, name) {
+		if lb.InSorted(p.eligible, name) {
 			able = append(able, name)
 			continue
 		}

@@ -32,7 +32,7 @@ type findings struct {
 // without a probe.
 func (s *Survey) Observe(next *snapshot.Snapshot) {
 	f := &findings{Snapshot: next, advertisements: next.Config.AdvertisementsByPool()}
-	f.addPoolsSeen(s.latest.Load())
+	f.addPoolsSeen(s.current())
 	if next.Complete {
 		f.addConflicts()
 	}
@@ -57,15 +57,12 @@ func (s *Survey) CanProbe(a netip.Addr) bool {
 func (s *Survey) Conflicts() map[netip.Addr]lb.Conflict { return s.current().conflicts }
 
 func (s *findings) addPoolsSeen(before *findings) {
+	isFirst := before.poolsSeen == nil
 	s.poolsSeen = map[lb.PoolName]time.Time{}
 	for _, pool := range s.Config.Pools {
-		if before == nil {
-			s.poolsSeen[pool.Name] = time.Time{}
-			continue
-		}
 		seen, isOld := before.poolsSeen[pool.Name]
 		hasNewRanges := !isOld || hasUnstoredNetwork(pool) && !hasUnstoredNetwork(*before.Config.Pool(pool.Name))
-		if hasNewRanges {
+		if hasNewRanges && !isFirst {
 			seen = time.Now()
 		}
 		s.poolsSeen[pool.Name] = seen

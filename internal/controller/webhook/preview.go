@@ -60,10 +60,8 @@ func NewJointPreview(objects config.Objects, namespace string, versions map[lb.O
 	for _, k := range kinds {
 		out.After = k.replaceAll(out.After, byKind[k.name])
 	}
-	var keeper config.Keeper
-	_, existing := keeper.Parse(withReferences(objects))
-	_, now := keeper.Parse(withReferences(out.After))
-	out.Denials = lb.SortedSet(append(out.Denials, newProblems(existing, now)...))
+	_, _, problems := parseBoth(objects, out.After)
+	out.Denials = lb.SortedSet(append(out.Denials, problems...))
 	if len(out.Denials) > 0 {
 		out.After = objects
 	}

@@ -33,29 +33,29 @@ type review struct {
 // to missing objects, because objects may be applied in any order.
 func newReview(objects config.Objects, c change) review {
 	r := review{change: c, former: objects, objects: c.kind.replace(objects, c.name, c.object)}
-	var keeper config.Keeper
-	var existing, now []lb.Problem
-	r.before, existing = keeper.Parse(withReferences(objects))
-	r.after, now = keeper.Parse(withReferences(r.objects))
+	r.before, r.after, r.denials = parseBoth(objects, r.objects)
 	if c.object == nil { // any problem that a deletion reveals belongs to another object, which was already invalid
 		r.denials = r.profileInUse()
 		return r
 	}
-	r.denials = append(newProblems(existing, now), r.refusedNodeAddresses()...)
+	r.denials = append(r.denials, r.refusedNodeAddresses()...)
 	return r
 }
 
-func newProblems(existing, now []lb.Problem) (out []string) {
+func parseBoth(former, next config.Objects) (before, after lb.Config, newProblems []string) {
+	var keeper config.Keeper
+	before, existing := keeper.Parse(withReferences(former))
+	after, now := keeper.Parse(withReferences(next))
 	known := map[lb.Problem]bool{}
 	for _, p := range existing {
 		known[withoutField(p)] = true
 	}
 	for _, p := range now {
 		if !known[withoutField(p)] {
-			out = append(out, p.String())
+			newProblems = append(newProblems, p.String())
 		}
 	}
-	return out
+	return before, after, newProblems
 }
 
 // refusedNodeAddresses denies a new pool with nodeAddresses if the cluster cannot use it.

@@ -114,7 +114,7 @@ func (s settled) announcers(at diagnosis.ServiceAddress) []lb.NodeName {
 // common returns the nodes that are also in a sorted list.
 func common(nodes, sorted []lb.NodeName) (out []lb.NodeName) {
 	for _, node := range nodes {
-		if _, found := slices.BinarySearch(sorted, node); found {
+		if lb.InSorted(sorted, node) {
 			out = append(out, node)
 		}
 	}

@@ -38,6 +38,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/net/link"
 	"github.com/herald-lb/herald/internal/plan"
+	"github.com/herald-lb/herald/internal/process/wake"
 	"github.com/herald-lb/herald/internal/speaker/nodecheck"
 	"github.com/herald-lb/herald/internal/speaker/passing"
 )
@@ -97,10 +98,8 @@ var errStarting = errors.New("the second chance has not started yet")
 func (r *Ring) Start(ctx context.Context) error {
 	for {
 		r.setProblem(r.update(ctx))
-		select {
-		case <-ctx.Done():
+		if !wake.Pause(ctx, time.Second) {
 			return nil
-		case <-time.After(time.Second):
 		}
 	}
 }

@@ -104,10 +104,7 @@ func (r *Relay) decide(m icmptap.Message, at icmptap.Arrival) icmptap.Decision {
 // machinesOn returns the MAC addresses that the nodes of some Relays have on a link.
 func (r *Relay) machinesOn(link int, relays []lb.Relay) (out []net.HardwareAddr) {
 	for _, n := range *r.neighbors.Load() {
-		hasNode := func(relay lb.Relay) bool {
-			_, found := slices.BinarySearch(relay.Nodes, n.Node)
-			return found
-		}
+		hasNode := func(relay lb.Relay) bool { return lb.InSorted(relay.Nodes, n.Node) }
 		if n.Link == link && slices.ContainsFunc(relays, hasNode) {
 			out = append(out, n.MAC)
 		}
