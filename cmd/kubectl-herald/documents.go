@@ -10,8 +10,8 @@ import (
 
 const (
 	// maxEntries limits the entries of all lists and maps in one document. The parsers hold a whole
-	// document in memory, with up to 500 bytes for each entry.
-	maxEntries = 500_000
+	// document in memory, with up to 650 bytes for each entry.
+	maxEntries = 450_000
 	// valueSize is what each value counts besides its text, when an alias repeats it.
 	valueSize = 32
 )
@@ -37,7 +37,7 @@ func (s *survey) inspect(name string, text []byte) error {
 	s.offset = 0
 	for document := range bytes.SplitSeq(text, []byte("\n---")) {
 		if countEntries(document) > maxEntries {
-			return fmt.Errorf("read %s: line %d: the document has more than %d lines or list items; "+
+			return fmt.Errorf("read %s: line %d: the document has more than %d lines, keys or list items; "+
 				"separate its objects with ---", name, s.offset+1, maxEntries)
 		}
 		s.duplicate = ""
@@ -63,9 +63,10 @@ func (s *survey) inspect(name string, text []byte) error {
 func countEntries(text []byte) (entries int) {
 	for line := range bytes.Lines(text) {
 		signs := 0
-		for _, sign := range []string{",", "[", "{", "- "} {
+		for _, sign := range []string{",", "[", "{", "- ", ": ", ":\n", ":\r"} {
 			signs += bytes.Count(line, []byte(sign))
 		}
+		signs -= bytes.Count(line, []byte(",\n")) + bytes.Count(line, []byte(",\r")) // the next line counts
 		entries += max(1, signs)
 	}
 	return entries

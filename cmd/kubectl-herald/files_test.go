@@ -118,8 +118,9 @@ func TestInputThatWouldFillTheMemoryIsRefusedFirst(t *testing.T) {
 		"in two documents":   {aliases(100) + "---\n" + aliases(100), "line 6: YAML aliases"},
 		"nested aliases":     {nested, "YAML aliases"},
 		"an alias in itself": {head + "a: &a [*a]\n", "YAML aliases"},
-		"a long list":        {head + "a:\n" + strings.Repeat("- x\n", maxEntries), "more than 500000 lines"},
-		"the same in a line": {head + "a: [" + strings.Repeat("x,", maxEntries) + "]", "more than 500000 lines"},
+		"a long list":        {head + "a:\n" + strings.Repeat("- x\n", maxEntries), "more than 450000 lines"},
+		"a list of maps":     {head + "a:\n" + strings.Repeat("- k: v\n", maxEntries/2), "more than 450000 lines"},
+		"the same in a line": {head + "a: [" + strings.Repeat("x,", maxEntries) + "]", "more than 450000 lines"},
 	} {
 		directory := directoryWith(t, tc.text)
 		file := filepath.Join(directory, "objects.yaml")

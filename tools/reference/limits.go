@@ -102,7 +102,7 @@ var codeLimits = []limit{
 		"`plan`", "all files, pipes and URLs, with their YAML aliases expanded", "kubectl-herald.maxInput", "bytes",
 		planFails,
 	},
-	{"`plan`", "lines or list items of one document", "kubectl-herald.maxEntries", "", planFails},
+	{"`plan`", "lines, keys or list items of one document", "kubectl-herald.maxEntries", "", planFails},
 	{"`plan`", "objects of Herald's kinds", "kubectl-herald.maxConfiguration", "", planFails},
 	{"`plan` with kustomize", "objects", "kubectl-herald.maxKustomizeObjects", "", planFails},
 	{"`plan` with kustomize", "keys of one map", "kubectl-herald.maxKustomizeKeys", "", planFails},
