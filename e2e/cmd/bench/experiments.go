@@ -157,8 +157,12 @@ var experiments = []experiment{
 		simulated: lightNodes, compared: true, measure: behindPools,
 	},
 	{
+		name: "beside-pools", what: "time to an address while kubectl creates 1,000 pools",
+		simulated: lightNodes, compared: true, measure: besidePools,
+	},
+	{
 		name: "many-pools", what: "kubectl create of 40, and of 400 pools and advertisements",
-		simulated: lightNodes, compared: true, measure: manyPools,
+		simulated: lightNodes, compared: true, runs: 5, measure: manyPools,
 	},
 	{name: "bgp-cable", what: "BGP: the cable of a node is pulled, with and without BFD", simulated: lightNodes, runs: 10, measure: bgpCable},
 	{name: "bgp-moves", what: "BGP: open connections during planned changes", simulated: lightNodes, runs: 5, measure: bgpMoves},

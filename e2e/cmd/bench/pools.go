@@ -5,8 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/herald-lb/herald/e2e/internal/herald"
 	"github.com/herald-lb/herald/e2e/lab"
@@ -22,7 +25,7 @@ const (
 // statuses of 1,000 new pools, as after an installation from Git.
 func behindPools(ctx context.Context, t *trial) error {
 	const pools, clients = 1000, 8
-	create := func(n int) error { return t.createPools(ctx, n*pools/clients, pools/clients) }
+	create := func(n int) error { return t.createPools(ctx, advertisedPoolFormat, n*pools/clients, pools/clients) }
 	scale := "scale deployment/controller -n " + herald.Namespace + " --replicas="
 	if _, err := t.installController(ctx); err != nil {
 		return err
@@ -32,6 +35,7 @@ func behindPools(ctx context.Context, t *trial) error {
 		func() error { return t.cluster.StartComponent(ctx, lab.ControllerManager) },
 		func() error { return t.cluster.StartComponent(ctx, lab.Scheduler) },
 		func() error { return t.kubectl(ctx, scale+"0") },
+		func() error { return herald.Await(ctx, "the end of the controller", t.hasNoPods) },
 		func() error { return concurrently(clients, create) },
 		func() error { return t.kubectl(ctx, scale+"1") },
 		func() error { return herald.Await(ctx, "the status of the first new pool", t.firstPoolHasStatus) },
@@ -39,19 +43,63 @@ func behindPools(ctx context.Context, t *trial) error {
 	if err != nil {
 		return err
 	}
+	return t.measureWaits(ctx)
+}
+
+// besidePools measures the same wait while "kubectl create" is still adding pools.
+func besidePools(ctx context.Context, t *trial) error {
+	if _, err := t.installController(ctx); err != nil {
+		return err
+	}
+	creating, stop := context.WithCancel(ctx)
+	defer stop()
+	ended := make(chan error, 1)
+	go func() { ended <- t.createPools(creating, poolFormat, 0, 1000) }()
+	err := steps(
+		func() error { return herald.Await(ctx, "the status of the first new pool", t.firstPoolHasStatus) },
+		func() error { return t.measureWaits(ctx) },
+	)
+	select {
+	case failure := <-ended:
+		return errors.Join(err, failure)
+	default:
+		stop()
+		<-ended
+		return err
+	}
+}
+
+// measureWaits creates five Services within a second, and records how long they wait for their addresses.
+func (t *trial) measureWaits(ctx context.Context) error {
 	watch, err := herald.WatchAssignments(ctx, t.cluster, bulkNamespace)
 	if err != nil {
 		return err
 	}
 	defer watch.Stop()
-	if err := watch.Create(ctx, bulkService("web")); err != nil {
-		return err
+	const services = 5
+	for n := range services {
+		if err := watch.Create(ctx, bulkService(fmt.Sprint("web-", n))); err != nil {
+			return err
+		}
+		time.Sleep(time.Second / services)
 	}
-	took, err := t.capped(ctx, serviceCap, func(ctx context.Context) error {
-		_, err := watch.Await(ctx)
+	waits := slices.Repeat([]float64{milliseconds(serviceCap)}, services)
+	_, err = t.capped(ctx, serviceCap, func(ctx context.Context) error {
+		assigned, err := watch.Await(ctx)
+		for i, a := range assigned {
+			waits[i] = milliseconds(a.Took())
+		}
 		return err
 	})
-	t.add("time to an address", "ms", milliseconds(took))
+	t.add("time to an address", "ms", waits...)
+	return err
+}
+
+func (t *trial) hasNoPods(ctx context.Context) error {
+	pods, err := t.cluster.Client().CoreV1().Pods(herald.Namespace).List(ctx, metav1.ListOptions{})
+	if err == nil && len(pods.Items) > 0 {
+		return fmt.Errorf("pod %s still exists", pods.Items[0].Name)
+	}
 	return err
 }
 
@@ -69,40 +117,62 @@ func manyPools(ctx context.Context, t *trial) error {
 	if err := t.install(ctx, lab.Options{Light: true}, bulkPool); err != nil {
 		return err
 	}
-	var times []time.Duration
-	for _, pools := range []int{20, 200} {
-		remove := "delete ipaddresspools,bgpadvertisements --all --wait=false -n " + herald.Namespace
-		err := steps(
-			func() error { return t.kubectl(ctx, remove) },
-			func() error { return sleep(ctx, 5*time.Second) },
-		)
+	var few, many, ratios []float64
+	for range t.runs {
+		small, err := t.timeCreation(ctx, 20)
 		if err != nil {
 			return err
 		}
-		took, err := t.capped(ctx, createCap, func(ctx context.Context) error { return t.createPools(ctx, 0, pools) })
+		large, err := t.timeCreation(ctx, 200)
 		if err != nil {
 			return err
 		}
-		t.add(fmt.Sprint(2*pools, " objects"), "ms", milliseconds(took))
-		times = append(times, took)
+		few = append(few, milliseconds(small))
+		many = append(many, milliseconds(large))
+		ratios = append(ratios, large.Seconds()/small.Seconds())
+		if large == createCap { // deleting the objects would take as long
+			break
+		}
 	}
-	t.add("400 objects against 40", "×", times[1].Seconds()/times[0].Seconds())
+	t.add("40 objects", "ms", few...)
+	t.add("400 objects", "ms", many...)
+	t.add("400 objects against 40", "×", ratios...)
 	return nil
 }
 
-// createPools creates pools, each with its BGPAdvertisement, in one call of kubectl.
-func (t *trial) createPools(ctx context.Context, first, count int) error {
-	const format = `---
+// timeCreation deletes all pools, and measures the creation of new ones.
+func (t *trial) timeCreation(ctx context.Context, pools int) (time.Duration, error) {
+	remove := "delete ipaddresspools,bgpadvertisements --all --wait=false -n " + herald.Namespace
+	err := steps(
+		func() error { return t.kubectl(ctx, remove) },
+		func() error { return sleep(ctx, 5*time.Second) },
+	)
+	if err != nil {
+		return 0, err
+	}
+	return t.capped(ctx, createCap, func(ctx context.Context) error {
+		return t.createPools(ctx, advertisedPoolFormat, 0, pools)
+	})
+}
+
+// These formats take the number of a pool, and two bytes of its network.
+const (
+	poolFormat = `---
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
 metadata: {name: p%[1]d, namespace: metallb-system}
 spec: {addresses: [10.%[2]d.%[3]d.0/28], autoAssign: false}
----
+`
+	advertisedPoolFormat = poolFormat + `---
 apiVersion: metallb.io/v1beta1
 kind: BGPAdvertisement
 metadata: {name: p%[1]d, namespace: metallb-system}
 spec: {ipAddressPools: [p%[1]d]}
 `
+)
+
+// createPools creates pools in one call of kubectl.
+func (t *trial) createPools(ctx context.Context, format string, first, count int) error {
 	var objects strings.Builder
 	for n := first; n < first+count; n++ {
 		fmt.Fprintf(&objects, format, n, 100+n/256, n%256)
