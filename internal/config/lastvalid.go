@@ -45,10 +45,10 @@ func (k *Keeper) LastValid(o Objects) map[lb.ObjectRef]string {
 func SetLastValid(o metav1.Object, text string) { lastValidOf(o).SetString(text) }
 
 // Changed reports whether a change of an object requires a new call of Parse. This is the case if
-// the object was [Edited], if its status.followedNetworks differs, or if its status.lastValid has
+// the object was edited, if its status.followedNetworks differs, or if its status.lastValid has
 // news. The texts in "known", which come from [Keeper.LastValid], are no news.
 func Changed(before, after metav1.Object, known map[lb.ObjectRef]string) bool {
-	if Edited(before, after) || followsOtherNetworks(before, after) {
+	if edited(before, after) || followsOtherNetworks(before, after) {
 		return true
 	}
 	if !IsConfiguration(after) {
@@ -63,9 +63,9 @@ func Changed(before, after metav1.Object, known map[lb.ObjectRef]string) bool {
 // IsConfiguration reports whether an object is of one of the [Kinds].
 func IsConfiguration(o metav1.Object) bool { return lastValidOf(o).IsValid() }
 
-// Edited reports whether an object was created (before == nil) or deleted (after == nil), or
+// edited reports whether an object was created (before == nil) or deleted (after == nil), or
 // whether its spec or labels differ.
-func Edited(before, after metav1.Object) bool {
+func edited(before, after metav1.Object) bool {
 	if before == nil || after == nil || !maps.Equal(before.GetLabels(), after.GetLabels()) {
 		return true
 	}

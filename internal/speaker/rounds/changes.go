@@ -23,13 +23,8 @@ type batch struct {
 	services map[lb.ServiceKey]struct{}
 	// all is true if the changes can affect every decision.
 	all bool
-	// lastValid is set if the controller has stored the last valid version of an object. This write
-	// follows every edit, but rarely changes the configuration in use.
-	lastValid bool
 	// regraded is set if the fitness of a node may have changed.
 	regraded bool
-	// since is the time of the first change.
-	since time.Time
 }
 
 // NewChanges returns an empty collection.
@@ -56,15 +51,9 @@ func (c *Changes) AddAll() { c.add(func(b *batch) { b.all = true }) }
 // addRegraded records a change of what layer 2 knows about the fitness of the nodes.
 func (c *Changes) addRegraded() { c.add(func(b *batch) { b.regraded = true }) }
 
-// addLastValid records a change of the field status.lastValid of a configuration object.
-func (c *Changes) addLastValid() { c.add(func(b *batch) { b.lastValid = true }) }
-
 func (c *Changes) add(change func(*batch)) {
 	c.mu.Lock()
 	change(&c.batch)
-	if c.batch.since.IsZero() {
-		c.batch.since = time.Now()
-	}
 	c.mu.Unlock()
 	c.pending.Notify()
 }

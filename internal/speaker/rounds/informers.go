@@ -7,6 +7,7 @@ import (
 	"github.com/go-kit/log/level"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -68,9 +69,7 @@ func (in *Inputs) nodeChanged(before, after client.Object) {
 
 // configChanged ignores changes of the status, except for those that the configuration depends on.
 func (in *Inputs) configChanged(before, after client.Object) {
-	if config.Edited(before, after) {
+	if config.Changed(before, after, ptr.Deref(in.lastValid.Load(), nil)) {
 		in.changes.AddAll()
-	} else if config.Changed(before, after, nil) {
-		in.changes.addLastValid()
 	}
 }

@@ -2,7 +2,7 @@ package rounds
 
 import (
 	"context"
-	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-kit/log"
@@ -46,7 +46,9 @@ type Inputs struct {
 	undefined []func(context.Context) error
 
 	keeper config.Keeper
-	drain  drain
+	// lastValid holds the texts that the controller should store. Its writes of them change nothing.
+	lastValid atomic.Pointer[map[lb.ObjectRef]string]
+	drain     drain
 	// configuration is the configuration in use. It is nil until the first configuration and its
 	// Secrets have been read.
 	configuration *configuration
@@ -85,19 +87,6 @@ func (in *Inputs) read(ctx context.Context, recordedPools []string) (plan.View, 
 	return view, nil
 }
 
-// parseAgain parses the configuration again, and reports whether the result differs. It also
-// returns true if it cannot tell.
-func (in *Inputs) parseAgain(ctx context.Context, recordedPools []string) (changed bool) {
-	before := in.configuration
-	if before == nil {
-		return true
-	}
-	if _, err := in.readConfiguration(ctx, recordedPools); err != nil {
-		return true
-	}
-	return !before.Equal(in.configuration.Config) || !slices.Equal(before.problems, in.configuration.problems)
-}
-
 // readConfiguration replaces the configuration, and returns the current nodes. The previous
 // configuration stays in use until all Secrets of the new configuration have been read.
 func (in *Inputs) readConfiguration(ctx context.Context, recordedPools []string) ([]lb.Node, error) {
@@ -110,6 +99,7 @@ func (in *Inputs) readConfiguration(ctx context.Context, recordedPools []string)
 	if read {
 		objects.Secrets = secrets
 		c, problems := in.keeper.Parse(objects)
+		in.lastValid.Store(new(in.keeper.LastValid(objects)))
 		in.configuration = &configuration{c, objects, in.keeper.OwnProblems(objects, problems)}
 	}
 	return objects.Nodes, nil

@@ -142,9 +142,6 @@ const roundRetry = time.Second
 
 func (l *Loop) round(ctx context.Context) (err error) {
 	changed := l.inputs.changes.take()
-	if changed.lastValid && !changed.all {
-		changed.all = l.inputs.parseAgain(ctx, l.services.pools())
-	}
 	services, first := l.services.read(changed)
 	l.decisions.history.record(services, l.layer2.Now())
 	var events []ownership.Event
