@@ -66,7 +66,7 @@ func countEntries(text []byte) (entries int) {
 		for _, sign := range []string{",", "[", "{", "- ", ": ", ":\n", ":\r"} {
 			signs += bytes.Count(line, []byte(sign))
 		}
-		signs -= bytes.Count(line, []byte(",\n")) + bytes.Count(line, []byte(",\r")) // the next line counts
+		signs -= bytes.Count(line, []byte(`": `)) // in JSON, a comma counts for that key
 		entries += max(1, signs)
 	}
 	return entries

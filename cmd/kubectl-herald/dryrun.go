@@ -109,6 +109,9 @@ func (d *dryRun) patch(ctx context.Context, stored, o *unstructured.Unstructured
 	if err != nil {
 		return outcome{}, err
 	}
+	if data, _ := patch.Data(stored); string(data) == "{}" && isConfiguration(o) {
+		return outcome{version: version, stored: stored}, nil // the webhook has little time for dry runs
+	}
 	return d.classify(outcome{version: version, stored: stored}, d.client.Patch(ctx, stored.DeepCopy(), patch))
 }
 

@@ -264,3 +264,11 @@ func BenchmarkPlanOfALargeInput(b *testing.B) {
 		}
 	}
 }
+
+func TestAKeyCountsOnceInEachNotation(t *testing.T) {
+	for _, text := range []string{"a: 1\nb: 2\n", "a: 1\r\nb: 2\r\n", `{"a":1,"b":2}`, `{"a": 1, "b": 2}`} {
+		if got := countEntries([]byte(text)); got != 2 {
+			t.Errorf("%q has %d entries, want 2", text, got)
+		}
+	}
+}
