@@ -68,8 +68,8 @@
 //     object comes later in the same file. Meanwhile, an advertisement or a pool works for its
 //     other names. A missing BFDProfile, Secret or community alias makes the object invalid.
 //     kubectl apply cannot warn about a Secret.
-//   - The webhook parses all objects for each change, so thousands of objects take minutes to apply.
-//     Advertisements that name their pools are quicker than those with ipAddressPoolSelectors.
+//   - Thousands of objects take minutes to apply if they cause warnings or use ipAddressPoolSelectors.
+//     Dry runs, as in plan, store nothing, so hundreds of changes use up the webhook's CPU time.
 //   - While both pools and new Services arrive many times a second, Services can wait for a pause.
 //   - If an invalid object has no last valid version, its Services show the reason
 //     ConfigurationError.

@@ -129,7 +129,9 @@ func union(problems, more []lb.Problem) []lb.Problem {
 // replaceInvalid returns a copy of the objects. In the copy, each object with a problem has its
 // last valid spec, if such a spec exists.
 func (k *Keeper) replaceInvalid(o Objects, problems []lb.Problem) Objects {
-	o = o.clone()
+	if len(problems) > 0 { // their specs change below
+		o = o.Filter(func(Object) bool { return true })
+	}
 	o.history = history{
 		inUse: map[lb.ObjectRef]bool{}, replaced: map[lb.ObjectRef]bool{}, references: map[lb.ObjectRef]references{},
 		recordedPools: map[string]map[string]string{},

@@ -168,16 +168,25 @@ func (o Objects) All() iter.Seq2[lb.ObjectRef, Object] {
 	}
 }
 
-// clone returns a shallow copy of the objects: their specs still share pointers, slices and maps
+// Filter returns a shallow copy of some objects: their specs still share pointers, slices and maps
 // with the originals.
-func (o Objects) clone() Objects {
-	o.Pools = slices.Clone(o.Pools)
-	o.L2Advertisements = slices.Clone(o.L2Advertisements)
-	o.Peers = slices.Clone(o.Peers)
-	o.BGPAdvertisements = slices.Clone(o.BGPAdvertisements)
-	o.BFDProfiles = slices.Clone(o.BFDProfiles)
-	o.Communities = slices.Clone(o.Communities)
+func (o Objects) Filter(keep func(Object) bool) Objects {
+	o.Pools = filter(o.Pools, keep)
+	o.L2Advertisements = filter(o.L2Advertisements, keep)
+	o.Peers = filter(o.Peers, keep)
+	o.BGPAdvertisements = filter(o.BGPAdvertisements, keep)
+	o.BFDProfiles = filter(o.BFDProfiles, keep)
+	o.Communities = filter(o.Communities, keep)
 	return o
+}
+
+func filter[T any, P object[T]](items []T, keep func(Object) bool) (out []T) {
+	for i := range items {
+		if keep(P(&items[i])) {
+			out = append(out, items[i])
+		}
+	}
+	return out
 }
 
 // object is the type constraint for a pointer to a configuration object of type T.

@@ -131,10 +131,10 @@ func rareList(block comment.Block) (string, error) {
 // typedText matches what an operator types. Go comments have no markup for that.
 var typedText = regexp.MustCompile(`(` + strings.Join([]string{
 	`kubectl\sherald\s[a-z]+`,
-	`\B--[a-z][\w-]*`,                                    // a flag
-	`\bmetallb\.io/[\w-]+`,                               // an annotation or a condition
-	`\b(speaker|controller|spec)(\.\w+)+`,                // a chart value or a path of fields
-	`\b[a-z]{3,}[A-Z]\w*|\b[a-z]+[A-Z][a-z]+[A-Z][a-z]+`, // a field, but not eBPF or pfSense
+	`\B--[a-z][\w-]*`,                                      // a flag
+	`\bmetallb\.io/[\w-]+`,                                 // an annotation or a condition
+	`\b(speaker|controller|spec)(\.\w+)+`,                  // a chart value or a path of fields
+	`\b[a-z]{3,}[A-Z]\w*|\b[a-z]+[A-Z][a-z]+[A-Z][a-z]\w*`, // a field, but not eBPF or pfSense
 	`\b\w+_\w+`, // a metric, a sysctl or a variable
 }, "|") + `)(=\w+|: ([A-Z]\w+|true|false))?`)
 

@@ -38,7 +38,7 @@ func TestAReviewGrowsNoFasterThanTheConfiguration(t *testing.T) {
 			c := withPools(t, pools, advertisement)
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)
-			answer := c.review(t, "metallb-system", "create "+blue)
+			answer := c.review(t, "metallb-system", "create "+allL2) // affects all pools
 			runtime.ReadMemStats(&after)
 			if !answer.Allowed {
 				t.Fatal(answer.Result.Message)

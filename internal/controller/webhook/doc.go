@@ -1,6 +1,6 @@
 // Package webhook checks changes of the configuration before the API server stores them. It denies
 // changes that would make the configuration invalid, and warns about valid changes that are
-// probably mistakes. It has no rules of its own: it calls package config with the whole
+// probably mistakes. It has no rules of its own: it calls package config with the
 // configuration, including the change. It also converts BGPPeers between their versions.
 //
 // Nothing relies on these checks. The controller and the speakers also report invalid objects, and
@@ -22,7 +22,7 @@
 //
 // Every pod can reach the webhook. connections.go limits connections and TLS handshakes, and
 // limits.go limits requests. They count the CPU time of all clients together, because the size of a
-// request does not bound its cost: each review parses the whole configuration. Limits for each
+// request does not bound its cost: a review may parse the whole configuration. Limits for each
 // client alone would also grow with the number of pods. Each stored change earns more CPU time.
 //
 // # Where to look
@@ -30,7 +30,7 @@
 //   - webhook.go answers a request, and hides the objects that the user may not read. kinds.go
 //     lists the kinds.
 //   - review.go finds the reasons to deny a change, and warnings.go finds the warnings.
-//     references.go supplies objects that do not exist yet.
+//     references.go supplies objects that do not exist yet, and scope.go leaves out unrelated ones.
 //   - preview.go gives the plugin the same answers without a server.
 //   - conversion.go converts BGPPeers.
 //   - certificates.go keeps the Secret and the caBundles up to date, and credentials.go renews

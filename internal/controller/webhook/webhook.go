@@ -94,7 +94,7 @@ func (r reviewer) Handle(ctx context.Context, req admission.Request) admission.R
 	}
 	response, err := r.respond(ctx, req, false)
 	hasFindings := err == nil && (!response.Allowed || len(response.Warnings) > 0)
-	if hasFindings { // confirm them with the latest configuration
+	if hasFindings { // confirm them with the whole and latest configuration
 		response, err = r.respond(ctx, req, true)
 	}
 	if err != nil {
@@ -123,6 +123,9 @@ func (r reviewer) respond(ctx context.Context, req admission.Request, fresh bool
 	objects, err := r.cluster.Objects(ctx, fresh)
 	if err != nil {
 		return admission.Response{}, err
+	}
+	if !fresh {
+		objects = c.scope(objects)
 	}
 	review := newReview(objects, c)
 	if len(review.denials) > 0 {

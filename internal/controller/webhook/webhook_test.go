@@ -92,6 +92,12 @@ func parse(t testing.TB, manifest string) (kind, []byte) {
 // a manifest.
 func (c cluster) review(t testing.TB, namespace, change string) admission.Response {
 	t.Helper()
+	r, req := c.request(t, namespace, change)
+	return r.Handle(t.Context(), req)
+}
+
+func (c cluster) request(t testing.TB, namespace, change string) (reviewer, admission.Request) {
+	t.Helper()
 	operation, manifest, _ := strings.Cut(change, " ")
 	k, raw := parse(t, manifest)
 	_, name, _ := strings.Cut(strings.SplitN(manifest, ": ", 2)[0], " ")
@@ -102,7 +108,7 @@ func (c cluster) review(t testing.TB, namespace, change string) admission.Respon
 	if req.Operation != admissionv1.Delete {
 		req.Object = runtime.RawExtension{Raw: raw}
 	}
-	return reviewer{logger: log.NewNopLogger(), namespace: "metallb-system", kind: k, cluster: c}.Handle(t.Context(), req)
+	return reviewer{logger: log.NewNopLogger(), namespace: "metallb-system", kind: k, cluster: c}, req
 }
 
 const (
