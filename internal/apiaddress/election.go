@@ -141,31 +141,27 @@ func isAlone(others []Member) bool {
 //     answer.
 //  4. The present owner wins.
 func candidates(all []Member) []Member {
-	all = only(all, func(m Member) bool { return m.SpeakerUp })
+	all = lb.Filter(all, func(m Member) bool { return m.SpeakerUp })
 	best := Leaving
 	for _, m := range all {
 		best = max(best, m.Health)
 	}
 	replacement := slices.ContainsFunc(all, func(m Member) bool { return m.Health == Ready && m.Steady })
-	all = only(all, func(m Member) bool {
+	all = lb.Filter(all, func(m Member) bool {
 		unreadyOwner := m.Owns && m.Health == NotReady
 		outdone := m.Steady && replacement
 		return m.Health == best || unreadyOwner && !outdone
 	})
-	if assigned := only(all, func(m Member) bool { return m.Assigned }); len(assigned) > 0 {
+	if assigned := lb.Filter(all, func(m Member) bool { return m.Assigned }); len(assigned) > 0 {
 		all = assigned
 	}
-	owners := only(all, func(m Member) bool { return m.Owns })
+	owners := lb.Filter(all, func(m Member) bool { return m.Owns })
 	if len(owners) == 0 {
 		return all
 	}
 	return []Member{slices.MaxFunc(owners, func(a, b Member) int {
 		return cmp.Or(cmp.Compare(a.Term, b.Term), cmp.Compare(a.Health, b.Health), cmp.Compare(b.Name, a.Name))
 	})}
-}
-
-func only(all []Member, wanted func(Member) bool) []Member {
-	return slices.DeleteFunc(slices.Clone(all), func(m Member) bool { return !wanted(m) })
 }
 
 // Elected returns the state after an election. "connected" is the result of
@@ -176,7 +172,7 @@ func only(all []Member, wanted func(Member) bool) []Member {
 // owner without a term gets one as soon as it meets members that know no rival. To hear none itself
 // is not enough, because a node that returns meets the members one by one.
 func (s State) Elected(wins, connected bool, others []Member) State {
-	heard := only(others, func(m Member) bool { return m.SpeakerUp })
+	heard := lb.Filter(others, func(m Member) bool { return m.SpeakerUp })
 	hasFollower := slices.ContainsFunc(heard, func(m Member) bool { return m.Health > Leaving })
 	hasRival := slices.ContainsFunc(heard, func(m Member) bool { return m.Owns || m.HearsTerm })
 	accepted := hasFollower && !hasRival

@@ -49,13 +49,13 @@ func alwaysAddsCommunities(ad lb.BGPAdvertisement) bool {
 func (c communityRoom) check(
 	r *objectReport, pool lb.PoolName, prefixes poolPrefixes, nodes []lb.NodeName,
 ) (fitting []lb.NodeName) {
-	ofPool := selected(c.others, func(ad lb.BGPAdvertisement) bool { return lb.InSorted(ad.Pools, pool) })
+	ofPool := lb.Filter(c.others, func(ad lb.BGPAdvertisement) bool { return lb.InSorted(ad.Pools, pool) })
 	if c.fitsBeside(ofPool) {
 		return nodes
 	}
 	var crowded []lb.BGPAdvertisement
 	for _, node := range nodes {
-		onNode := selected(ofPool, func(ad lb.BGPAdvertisement) bool { return lb.InSorted(ad.Nodes, node) })
+		onNode := lb.Filter(ofPool, func(ad lb.BGPAdvertisement) bool { return lb.InSorted(ad.Nodes, node) })
 		if found := c.crowdedRoute(onNode, prefixes); found != nil {
 			crowded = found
 		} else {
@@ -76,7 +76,7 @@ func (c communityRoom) crowdedRoute(others []lb.BGPAdvertisement, prefixes poolP
 			continue
 		}
 		for _, peer := range c.peers {
-			ofRoute := selected(others, func(ad lb.BGPAdvertisement) bool {
+			ofRoute := lb.Filter(others, func(ad lb.BGPAdvertisement) bool {
 				return ad.SelectsPeer(peer) && ad.Prefix(family) == c.ad.Prefix(family)
 			})
 			if !c.fitsBeside(ofRoute) {
@@ -99,8 +99,4 @@ func (c communityRoom) fitsBeside(others []lb.BGPAdvertisement) bool {
 		c.fits[names] = lb.CommunitiesFit(append(slices.Clone(others), c.ad))
 	}
 	return c.fits[names]
-}
-
-func selected(ads []lb.BGPAdvertisement, keep func(lb.BGPAdvertisement) bool) []lb.BGPAdvertisement {
-	return slices.DeleteFunc(slices.Clone(ads), func(ad lb.BGPAdvertisement) bool { return !keep(ad) })
 }

@@ -62,9 +62,9 @@ func ChooseSockets(ports []lb.ServicePort, dead []lb.NodeName, here Place) []Fil
 // usedBy returns the endpoints among which kube-proxy chooses (pkg/proxy/topology.go in Kubernetes).
 // With a traffic policy Local, it chooses only pods of its own node, which no filter concerns.
 func usedBy(here Place, all []lb.Backend) []lb.Backend {
-	ready := only(all, func(b lb.Backend) bool { return b.Serving && !b.Terminating })
+	ready := lb.Filter(all, func(b lb.Backend) bool { return b.Serving && !b.Terminating })
 	if len(ready) == 0 {
-		return only(all, func(b lb.Backend) bool { return b.Serving })
+		return lb.Filter(all, func(b lb.Backend) bool { return b.Serving })
 	}
 	forNode := hinted(ready, string(here.Node), func(h lb.Hints) []string { return h.Nodes })
 	forZone := hinted(ready, here.Zone, func(h lb.Hints) []string { return h.Zones })
@@ -82,9 +82,5 @@ func hinted(all []lb.Backend, name string, kind func(lb.Hints) []string) []lb.Ba
 	if slices.ContainsFunc(all, func(b lb.Backend) bool { return len(kind(b.Hints)) == 0 }) {
 		return nil
 	}
-	return only(all, func(b lb.Backend) bool { return slices.Contains(kind(b.Hints), name) })
-}
-
-func only(all []lb.Backend, keep func(lb.Backend) bool) []lb.Backend {
-	return slices.DeleteFunc(slices.Clone(all), func(b lb.Backend) bool { return !keep(b) })
+	return lb.Filter(all, func(b lb.Backend) bool { return slices.Contains(kind(b.Hints), name) })
 }

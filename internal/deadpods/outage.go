@@ -88,7 +88,7 @@ func (o *Outage) Recall(ports []lb.ServicePort, now time.Time) {
 	for i := range ports {
 		p := &ports[i]
 		if !o.IsRecent(now) {
-			p.Backends = only(p.Backends, func(b lb.Backend) bool { return b.Node != o.Node || b.Serving })
+			p.Backends = lb.Filter(p.Backends, func(b lb.Backend) bool { return b.Node != o.Node || b.Serving })
 			continue
 		}
 		for _, b := range o.known[p.ID] {

@@ -120,7 +120,7 @@ func (d *Diagnosis) IPAddressPools() Pools {
 	case len(out.Pools) == 0:
 		out.Verdict = `There is no IPAddressPool. "kubectl herald init" proposes one.`
 	default:
-		free := slices.DeleteFunc(slices.Clone(out.Pools), func(p Pool) bool { return !p.hasFree() })
+		free := lb.Filter(out.Pools, Pool.hasFree)
 		out.Verdict = fmt.Sprintf("%s, %d with free addresses.", Count(len(out.Pools), "pool", "pools"), len(free))
 	}
 	return out

@@ -54,13 +54,8 @@ func NodeSetOf(names ...lb.NodeName) (s NodeSet) {
 }
 
 // Names returns the names in sorted order.
-func (s NodeSet) Names() (out []lb.NodeName) {
-	for _, name := range s.names {
-		if name != "" {
-			out = append(out, name)
-		}
-	}
-	return out
+func (s NodeSet) Names() []lb.NodeName {
+	return lb.Filter(s.names[:], func(name lb.NodeName) bool { return name != "" })
 }
 
 // IsEmpty reports whether the set has no node.

@@ -188,13 +188,10 @@ func fittest(candidates []lb.NodeAddress, svc lb.Service, now ListInput) (out []
 }
 
 // silentAmong returns the listed addresses whose nodes are silent.
-func silentAmong(offered []lb.NodeAddress, listed []netip.Addr, troubles map[lb.NodeName]Trouble) (out []lb.NodeAddress) {
-	for _, n := range offered {
-		if troubles[n.Node].Silent && slices.Contains(listed, n.Address) {
-			out = append(out, n)
-		}
-	}
-	return out
+func silentAmong(offered []lb.NodeAddress, listed []netip.Addr, troubles map[lb.NodeName]Trouble) []lb.NodeAddress {
+	return lb.Filter(offered, func(n lb.NodeAddress) bool {
+		return troubles[n.Node].Silent && slices.Contains(listed, n.Address)
+	})
 }
 
 // atMost applies MaxListedNodes. A listed node stays, so that a node that joins or returns does not

@@ -16,14 +16,11 @@ import (
 func (l *ledger) isShown(addr netip.Addr) bool { return l.demandFor(addr) == inStatus }
 
 // shownBy returns the addresses that a Service shows without having them.
-func (l *ledger) shownBy(key lb.ServiceKey) (addrs []netip.Addr) {
+func (l *ledger) shownBy(key lb.ServiceKey) []netip.Addr {
 	showsIt := func(w wish) bool { return w.key == key && w.demand == inStatus }
-	for _, addr := range l.wishes.of[key] {
-		if slices.ContainsFunc(l.wishes.by[addr], showsIt) {
-			addrs = append(addrs, addr)
-		}
-	}
-	return addrs
+	return lb.Filter(l.wishes.of[key], func(addr netip.Addr) bool {
+		return slices.ContainsFunc(l.wishes.by[addr], showsIt)
+	})
 }
 
 // whyShown names a Service that shows an address and may not share it with this one, if any.

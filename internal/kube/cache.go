@@ -190,17 +190,12 @@ func stripService(obj any) (any, error) {
 
 // recordsOf returns the conditions from which [Service] learns something that the rest of the
 // object does not say.
-func recordsOf(svc *corev1.Service) (records []metav1.Condition) {
+func recordsOf(svc *corev1.Service) []metav1.Condition {
 	needed := map[string]bool{HomeNodes: true, AddressAssigned: overwritten(svc) || otherPools(svc) != nil}
 	if nodePool(svc) != "" {
 		needed = map[string]bool{NodeAddresses: true}
 	}
-	for _, c := range svc.Status.Conditions {
-		if needed[c.Type] {
-			records = append(records, c)
-		}
-	}
-	return records
+	return lb.Filter(svc.Status.Conditions, func(c metav1.Condition) bool { return needed[c.Type] })
 }
 
 // stripEndpoints keeps only the ports, and the node, the first address, the conditions and the

@@ -45,6 +45,16 @@ func InSorted[T cmp.Ordered](sorted []T, value T) bool {
 	return found
 }
 
+// Filter returns a new slice with the values to keep, or nil if there are none.
+func Filter[T any](values []T, keep func(T) bool) (kept []T) {
+	for _, v := range values {
+		if keep(v) {
+			kept = append(kept, v)
+		}
+	}
+	return kept
+}
+
 // SetList stores a list in a map. It deletes the key of an empty list, so that the map does not grow.
 func SetList[K comparable, V any](m map[K][]V, key K, list []V) {
 	if len(list) == 0 {

@@ -58,13 +58,7 @@ func selectsNode(ads []l2Advertisement, node lb.NodeName) bool {
 
 // onNode returns the advertisements that select a node.
 func onNode(ads []l2Advertisement, node lb.NodeName) []l2Advertisement {
-	var out []l2Advertisement
-	for _, ad := range ads {
-		if ad.selected.Has(node) {
-			out = append(out, ad)
-		}
-	}
-	return out
+	return lb.Filter(ads, func(ad l2Advertisement) bool { return ad.selected.Has(node) })
 }
 
 // score returns the sum of the weights of all preferences that select the node.

@@ -82,13 +82,9 @@ func (a bgpAdvertisement) peersFor(addr netip.Addr) []lb.PeerName {
 
 // Peers returns the routers that this node has a session with, sorted by name.
 func (p *bgpPlanner) Peers() []lb.Peer {
-	var out []lb.Peer
-	for _, peer := range p.view.Config.Peers {
-		if lb.InSorted(peer.Nodes, p.view.Node) {
-			out = append(out, peer)
-		}
-	}
-	return out
+	return lb.Filter(p.view.Config.Peers, func(peer lb.Peer) bool {
+		return lb.InSorted(peer.Nodes, p.view.Node)
+	})
 }
 
 // BGP decides which routes this node advertises for a Service, and to which peers. There is no

@@ -38,12 +38,9 @@ func (p *Planner) ExplainUnannounced(svc lb.Service, endpoints []lb.Endpoint) Un
 		return noPool
 	}
 	svc = WithEndpoints(svc, endpoints).Service
-	var reached []lb.Endpoint
-	for _, e := range endpoints {
-		if slices.ContainsFunc(svc.Addresses, func(a netip.Addr) bool { return a.Is6() == e.IPv6 }) {
-			reached = append(reached, e)
-		}
-	}
+	reached := lb.Filter(endpoints, func(e lb.Endpoint) bool {
+		return slices.ContainsFunc(svc.Addresses, func(a netip.Addr) bool { return a.Is6() == e.IPv6 })
+	})
 	return combine(p.withEndpoints(p.overLayer2(svc), svc, reached), p.withEndpoints(p.overBGP(svc), svc, reached))
 }
 
@@ -228,12 +225,9 @@ func (p *Planner) anyLink(svc lb.Service, ads []l2Advertisement, nodes []lb.Node
 
 func (p *Planner) overBGP(svc lb.Service) explanation {
 	_, pool := p.explained(svc, p.hasBGPAdvertisement)
-	var ads []lb.BGPAdvertisement
-	for _, ad := range p.view.Config.BGPAdvertisements {
-		if slices.ContainsFunc(svc.Addresses, func(a netip.Addr) bool { return slices.Contains(ad.Pools, p.view.PoolOf(svc, a)) }) {
-			ads = append(ads, ad)
-		}
-	}
+	ads := lb.Filter(p.view.Config.BGPAdvertisements, func(ad lb.BGPAdvertisement) bool {
+		return slices.ContainsFunc(svc.Addresses, func(a netip.Addr) bool { return slices.Contains(ad.Pools, p.view.PoolOf(svc, a)) })
+	})
 	if len(ads) == 0 {
 		return p.notConfigured("BGPAdvertisement", pool)
 	}

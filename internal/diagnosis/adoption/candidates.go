@@ -27,7 +27,7 @@ func (c *candidate) wantsSeveral() bool { return !c.listsNodes && lb.HasSeveral(
 
 // mostIn counts the wanted addresses in a pool, in the family that has more of them.
 func (c *candidate) mostIn(contains func(netip.Addr) bool) int {
-	inPool, _ := split(c.wanted, contains)
+	inPool := lb.Filter(c.wanted, contains)
 	return max(len(lb.OfFamily(inPool, true)), len(lb.OfFamily(inPool, false)))
 }
 

@@ -167,8 +167,7 @@ func (p *proposer) addAdvertisements(all []*candidate) {
 	for _, pool := range configuration.Pools {
 		var used []netip.Addr
 		for _, c := range all {
-			inPool, _ := split(c.wanted, pool.Contains)
-			used = append(used, inPool...)
+			used = append(used, lb.Filter(c.wanted, pool.Contains)...)
 		}
 		name := string(pool.Name)
 		hasLayer2, hasBGP := len(ads[pool.Name].Layer2) > 0, len(ads[pool.Name].BGP) > 0

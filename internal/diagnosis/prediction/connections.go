@@ -112,11 +112,6 @@ func (s settled) announcers(at diagnosis.ServiceAddress) []lb.NodeName {
 }
 
 // common returns the nodes that are also in a sorted list.
-func common(nodes, sorted []lb.NodeName) (out []lb.NodeName) {
-	for _, node := range nodes {
-		if lb.InSorted(sorted, node) {
-			out = append(out, node)
-		}
-	}
-	return out
+func common(nodes, sorted []lb.NodeName) []lb.NodeName {
+	return lb.Filter(nodes, func(node lb.NodeName) bool { return lb.InSorted(sorted, node) })
 }

@@ -61,7 +61,7 @@ func nodeNetworks(d *diagnosis.Diagnosis) (out []nodeNetwork) {
 	internal := d.Objects.InternalRanges()
 	for _, p := range slices.SortedFunc(maps.Keys(links), netip.Prefix.Compare) {
 		n := nodeNetwork{prefix: p, links: links[p], hasGateway: slices.ContainsFunc(d.Objects.Gateways, p.Contains)}
-		n.nodeAddresses = slices.DeleteFunc(slices.Clone(addresses), func(a netip.Addr) bool { return !p.Contains(a) })
+		n.nodeAddresses = lb.Filter(addresses, p.Contains)
 		forPods := !n.isMain() && slices.ContainsFunc(internal, p.Overlaps)
 		if p.Bits() > 0 && d.Objects.HasFamily(p.Addr()) && !forPods {
 			out = append(out, n)

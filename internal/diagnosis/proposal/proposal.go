@@ -64,17 +64,14 @@ type ProposedPool struct {
 }
 
 // AwaitedSpeakers returns the Ready nodes whose speakers have not reported their networks yet.
-func AwaitedSpeakers(c diagnosis.Cluster) (out []lb.NodeName) {
+func AwaitedSpeakers(c diagnosis.Cluster) []lb.NodeName {
 	nodes := slices.Clone(c.Objects.Voters)
 	for _, pod := range c.PodsOf(diagnosis.Speaker) {
 		nodes = append(nodes, lb.NodeName(pod.Spec.NodeName))
 	}
-	for _, node := range lb.SortedSet(nodes) {
-		if c.Ready[node] && len(c.Objects.NodeNetworks[node]) == 0 {
-			out = append(out, node)
-		}
-	}
-	return out
+	return lb.Filter(lb.SortedSet(nodes), func(node lb.NodeName) bool {
+		return c.Ready[node] && len(c.Objects.NodeNetworks[node]) == 0
+	})
 }
 
 // CheckProposable returns an error if Herald is not installed, or if the user cannot read what a

@@ -26,7 +26,7 @@ func (p *path) lossExplains() bool {
 }
 
 // lossesBefore returns the known losses on the way from this machine through a target to the pods.
-func (p *path) lossesBefore(t *Target) (out []diagnosis.PacketLoss) {
+func (p *path) lossesBefore(t *Target) []diagnosis.PacketLoss {
 	entries := p.announcers
 	if t.Kind == Node {
 		entries = []lb.NodeName{lb.NodeName(t.Name)}
@@ -34,12 +34,9 @@ func (p *path) lossesBefore(t *Target) (out []diagnosis.PacketLoss) {
 	isOnTheWay := func(n lb.NodeName) bool {
 		return slices.Contains(entries, n) || !p.isLocal && p.endpoints.onNode[n] > 0
 	}
-	for _, loss := range p.losses {
-		if slices.ContainsFunc(loss.Nodes, isOnTheWay) {
-			out = append(out, loss)
-		}
-	}
-	return out
+	return lb.Filter(p.losses, func(loss diagnosis.PacketLoss) bool {
+		return slices.ContainsFunc(loss.Nodes, isOnTheWay)
+	})
 }
 
 func (p *path) judgeLoss() finding {

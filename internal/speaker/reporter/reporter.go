@@ -419,13 +419,9 @@ func advertisedOf(svc *lb.Service, v lb.BGPVerdict) []netip.Addr {
 	if svc == nil {
 		return nil
 	}
-	var out []netip.Addr
-	for _, a := range svc.Addresses {
-		if slices.ContainsFunc(v.Routes, func(o lb.AdvertisedRoute) bool { return o.Prefix.Contains(a) }) {
-			out = append(out, a)
-		}
-	}
-	return out
+	return lb.Filter(svc.Addresses, func(a netip.Addr) bool {
+		return slices.ContainsFunc(v.Routes, func(o lb.AdvertisedRoute) bool { return o.Prefix.Contains(a) })
+	})
 }
 
 // ServiceReference names a Service in an event.
