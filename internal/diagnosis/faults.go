@@ -136,8 +136,7 @@ func (d *Diagnosis) remedyFor(s Service, reason lb.Reason) string {
 // interface can be at fault.
 func (d *Diagnosis) isOnlyForBGP(s Service) bool {
 	return d.complete && !slices.ContainsFunc(s.Addresses, func(a netip.Addr) bool {
-		layer2, _ := d.AdvertisementsOf(d.View.PoolOf(s.Service, a))
-		return len(layer2) > 0
+		return len(d.advertisements[d.View.PoolOf(s.Service, a)].Layer2) > 0
 	})
 }
 

@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -39,44 +40,32 @@ func (c Cluster) survey() outlook.Survey {
 	return new(outlook.Observer).Observe(in, time.Second)
 }
 
-// findings returns one Problem for each given reason that some node has.
-func (d *Diagnosis) findings(reasons ...lb.Reason) (out []Problem) {
-	found := map[lb.Reason][]string{}
+// findings returns one Problem if some node has a finding with the reason.
+func (d *Diagnosis) findings(reason lb.Reason) []Problem {
+	var texts []string
 	for _, node := range d.surveyedNodes() {
-		if d.Survey.Dead[node] {
-			found[lb.NodeDead] = append(found[lb.NodeDead], fmt.Sprintf("%s: %s", node, fitness.DeadText))
+		if reason == lb.NodeDead && d.Survey.Dead[node] {
+			texts = append(texts, fmt.Sprintf("%s: %s", node, fitness.DeadText))
 		}
 		for _, f := range d.Survey.Known.Findings(node) {
-			found[f.Reason] = append(found[f.Reason], fmt.Sprintf("%s: %s", node, f.Text))
+			if f.Reason == reason {
+				texts = append(texts, fmt.Sprintf("%s: %s", node, f.Text))
+			}
 		}
 	}
-	for _, reason := range reasons {
-		if texts := found[reason]; len(texts) > 0 {
-			out = append(out, NewProblem(string(reason), FirstOf(texts[0], len(texts)), d.commandFor(reason)))
-		}
-	}
-	return out
-}
-
-func (d *Diagnosis) commandFor(reason lb.Reason) string {
+	command := GetCommand(d.Namespace, "configurationstates.metallb.io -o yaml")
 	if reason == lb.NodeNetworkUnavailable {
-		return "kubectl describe nodes"
+		command = "kubectl describe nodes"
 	}
-	return GetCommand(d.Namespace, "configurationstates.metallb.io -o yaml")
+	return summarize(texts, NewProblem(string(reason), "", command))
 }
 
 // surveyedNodes returns the nodes that have a report or are known to be up, sorted.
-func (d *Diagnosis) surveyedNodes() (out []lb.NodeName) {
-	for node := range d.States {
-		out = append(out, node)
-	}
-	for node := range d.Survey.Known {
-		out = append(out, node)
-	}
-	for node := range d.Survey.Dead {
-		out = append(out, node)
-	}
-	return lb.SortedSet(out)
+func (d *Diagnosis) surveyedNodes() []lb.NodeName {
+	nodes := slices.Collect(maps.Keys(d.States))
+	nodes = slices.AppendSeq(nodes, maps.Keys(d.Survey.Known))
+	nodes = slices.AppendSeq(nodes, maps.Keys(d.Survey.Dead))
+	return lb.SortedSet(nodes)
 }
 
 // nodeFindings returns dead nodes and failed checks as problems. The other findings are notes: if

@@ -184,11 +184,8 @@ func (d *Diagnosis) summarizeReports(reason lb.Reason, nodes []lb.NodeName) []Pr
 			messages = append(messages, fmt.Sprintf("%s: %s", node, message))
 		}
 	}
-	if len(messages) == 0 {
-		return nil
-	}
 	command := GetCommand(d.Namespace, "configurationstates.metallb.io")
-	return []Problem{NewProblem(string(reason), FirstOf(messages[0], len(messages)), command)}
+	return summarize(messages, NewProblem(string(reason), "", command))
 }
 
 // exclusionProblems reports a label that leaves no node to announce addresses.

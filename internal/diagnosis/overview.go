@@ -131,9 +131,8 @@ func (d *Diagnosis) LacksAdvertisement(p lb.Pool) bool {
 	if p.Nodes != nil || p.AnnouncedExternally {
 		return false
 	}
-	layer2, bgp := d.AdvertisementsOf(p.Name)
 	selectsPool := func(ad lb.Unused) bool { return slices.Contains(ad.Pools, p.Name) }
-	return len(layer2)+len(bgp) == 0 && !slices.ContainsFunc(d.View.Config.UnusedAdvertisements, selectsPool)
+	return !d.advertisements[p.Name].Any() && !slices.ContainsFunc(d.View.Config.UnusedAdvertisements, selectsPool)
 }
 
 // refusedPeers returns the BGPPeers that only the speakers find invalid, because only they can read

@@ -47,6 +47,15 @@ func groupBy[T any, K comparable](all []T, key func(T) K) [][]T {
 	return out
 }
 
+// summarize returns p with the [FirstOf] the messages, or nothing if there are none.
+func summarize(messages []string, p Problem) []Problem {
+	if len(messages) == 0 {
+		return nil
+	}
+	p.Message = FirstOf(messages[0], len(messages))
+	return []Problem{p}
+}
+
 // FirstOf describes the first of several objects with the same problem, and counts the rest:
 // "node2: no answer (and 3 more)".
 func FirstOf(first string, count int) string {

@@ -76,14 +76,10 @@ func (d *Diagnosis) bfdNotes() []Problem {
 			messages = append(messages, fmt.Sprintf("BFD between %s and %s is not up, so the router notices a failure only when the hold time ends", s.Node, s.Peer))
 		}
 	}
-	if len(messages) == 0 {
-		return nil
-	}
-	return []Problem{{
-		Message: FirstOf(messages[0], len(messages)),
+	return summarize(messages, Problem{
 		Remedy: "Turn on BFD for the nodes on the router, and allow UDP port 3784, " +
 			"or 4784 for multihop. If the router has no BFD, remove bfdProfile from the BGPPeer, and set \"holdTime: 9s\".",
-	}}
+	})
 }
 
 // fullPoolNotes leaves out the pools without autoAssign: they often have exactly the addresses that
@@ -116,13 +112,10 @@ func (d *Diagnosis) doubtNotes() []Problem {
 			messages = append(messages, fmt.Sprintf(format, s.Node, s.BGPPeer, s.Doubt))
 		}
 	}
-	if len(messages) == 0 {
-		return nil
-	}
-	return []Problem{{
-		Message: FirstOf(slices.Min(messages), len(messages)),
-		Remedy:  "Nothing, unless a network plugin is to peer with the same router. Before it does, " + lb.ShareRouter,
-	}}
+	slices.Sort(messages)
+	return summarize(messages, Problem{
+		Remedy: "Nothing, unless a network plugin is to peer with the same router. Before it does, " + lb.ShareRouter,
+	})
 }
 
 // harmlessKinds are those that a valid object may name although they are missing.

@@ -24,10 +24,8 @@ func (d *Diagnosis) unservedNotes() []Problem {
 			messages = append(messages, fmt.Sprintf("%s has no address, and Herald does not handle it: %s", s.Key, s.Why))
 		}
 	}
-	if len(messages) == 0 {
-		return nil
-	}
-	return []Problem{NewProblem(string(lb.NotLoadBalancer), FirstOf(slices.Min(messages), len(messages)), "")}
+	slices.Sort(messages)
+	return summarize(messages, NewProblem(string(lb.NotLoadBalancer), "", ""))
 }
 
 // abandonedProblems names the Services that Herald has stopped handling, and that still show the
@@ -42,11 +40,9 @@ func (d *Diagnosis) abandonedProblems() []Problem {
 		messages = append(messages, fmt.Sprintf("%s still shows %s from pool %s, but Herald no longer handles or announces it: %s",
 			s.Key, lb.JoinAddresses(s.Unassigned), s.Pool, s.Why))
 	}
-	if len(messages) == 0 {
-		return nil
-	}
-	p := NewProblem(string(lb.NotLoadBalancer), FirstOf(slices.Min(messages), len(messages)), "")
+	slices.Sort(messages)
+	p := NewProblem(string(lb.NotLoadBalancer), "", "")
 	p.Remedy = "Undo the change of Herald's loadBalancerClass, or create the Service again with that class. " +
 		"If another load balancer serves it now, remove its annotation metallb.io/ip-allocated-from-pool."
-	return []Problem{p}
+	return summarize(messages, p)
 }

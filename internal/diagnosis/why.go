@@ -134,13 +134,10 @@ func (d *Diagnosis) lostSessionsOf(s Service) []Problem {
 			needed[nodePeer{node: r.Node, peer: peer}] = true
 		}
 	}
-	var lost []Session
-	for _, session := range d.BGPSessions().Sessions {
+	lost := lb.Filter(d.BGPSessions().Sessions, func(session Session) bool {
 		key := nodePeer{node: session.Node, peer: session.Peer}
-		if needed[key] && d.IsSessionDown(key.node, key.peer) && d.describeStaleRoutes(key.node, key.peer) == "" {
-			lost = append(lost, session)
-		}
-	}
+		return needed[key] && d.IsSessionDown(key.node, key.peer) && d.describeStaleRoutes(key.node, key.peer) == ""
+	})
 	return SessionProblems(lost)
 }
 

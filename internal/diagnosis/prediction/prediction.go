@@ -308,12 +308,7 @@ func routeChanges(before, after []diagnosis.Route) []RouteChange {
 
 // Summarize sets the verdict. Call it after adding denials and warnings.
 func (p *Prediction) Summarize() {
-	lost := 0
-	for _, c := range p.Services {
-		if c.Why != "" {
-			lost++
-		}
-	}
+	lost := len(lb.Filter(p.Services, func(c ServiceChange) bool { return c.Why != "" }))
 	affectsServices := len(p.Services)+len(p.Owners)+len(p.Routes) > 0
 	switch {
 	case len(p.Denials) > 0:
