@@ -111,11 +111,11 @@ type Names struct {
 }
 
 // NamesOf shortens a list as [lb.JoinNames] does.
-func NamesOf[N ~string](names []N) Names {
+func NamesOf[N any](names []N) Names {
 	first, more := lb.FirstNames(names)
 	out := Names{More: more}
 	for _, name := range first {
-		out.First = append(out.First, string(name))
+		out.First = append(out.First, fmt.Sprint(name))
 	}
 	return out
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/go-kit/log/level"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/herald-lb/herald/internal/deadpods"
 	"github.com/herald-lb/herald/internal/filter"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
@@ -158,16 +157,8 @@ func (r *reporter) record(o *outage, resetAfter *metav1.Duration) {
 	newEvent := event.Normal
 	if o.cut.Sockets > 0 {
 		newEvent = event.Warning
-		facts.LeftOut = leftOut(o.cut)
+		facts.LeftOut = &event.LeftOut{Endpoints: o.cut.Sockets, Services: event.NamesOf(o.cut.Services)}
 		message += "; " + facts.LeftOut.String()
 	}
 	r.events.Record(kube.NodeReference(o.Node), newEvent(lb.DeadPodsFiltered, message, event.Facts{Filtering: &facts}))
-}
-
-func leftOut(cut deadpods.Cut) *event.LeftOut {
-	var names []string
-	for _, key := range cut.Services {
-		names = append(names, key.String())
-	}
-	return &event.LeftOut{Endpoints: cut.Sockets, Services: event.NamesOf(names)}
 }
