@@ -55,8 +55,6 @@ type NodeEvents []string
 func (e *NodeEvents) Record(obj runtime.Object, what event.Event) {
 	if what.Type == corev1.EventTypeWarning {
 		e.Warning(obj, what.Reason, what.Message)
-	} else {
-		e.Normal(obj, what.Reason, what.Message)
 	}
 }
 
