@@ -12,7 +12,7 @@ mode=$1
 shift
 suites() { grep -v '^#' e2e/suites.txt; }
 for name in "$@"; do
-	suites | grep -q "^$name " || { echo "There is no suite \"$name\". The suites are: $(suites | cut -d' ' -f1 | xargs)." >&2 && exit 2; }
+	grep -q "^$name " e2e/suites.txt || { echo "There is no suite \"$name\". The suites are: $(suites | cut -d' ' -f1 | xargs)." >&2 && exit 2; }
 done
 [ "$(id -u)" = 0 ] || { echo "The end-to-end tests create network namespaces: run them as root." >&2 && exit 1; }
 
