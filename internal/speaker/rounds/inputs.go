@@ -90,6 +90,7 @@ func (in *Inputs) read(ctx context.Context, recordedPools []string) (plan.View, 
 // readConfiguration replaces the configuration, and returns the current nodes. The previous
 // configuration stays in use until all Secrets of the new configuration have been read.
 func (in *Inputs) readConfiguration(ctx context.Context, recordedPools []string) ([]lb.Node, error) {
+	in.lastValid.Store(nil) // until the parse ends, any write may be news
 	objects, err := kube.Configuration(ctx, in.cache, in.settings.Namespace, in.settings.Node)
 	if err != nil {
 		return nil, err
