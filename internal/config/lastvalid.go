@@ -5,6 +5,7 @@ import (
 	"maps"
 	"reflect"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -62,6 +63,12 @@ func Changed(before, after metav1.Object, known map[lb.ObjectRef]string) bool {
 
 // IsConfiguration reports whether an object is of one of the [Kinds].
 func IsConfiguration(o metav1.Object) bool { return lastValidOf(o).IsValid() }
+
+// IsMarkedInvalid reports whether the status of an object says that its spec is not in use.
+func IsMarkedInvalid(o Object) bool {
+	conditions := reflect.ValueOf(o).Elem().FieldByName("Status").FieldByName("Conditions")
+	return meta.IsStatusConditionFalse(conditions.Interface().([]metav1.Condition), "Valid")
+}
 
 // edited reports whether an object was created (before == nil) or deleted (after == nil), or
 // whether its spec or labels differ.

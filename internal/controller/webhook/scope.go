@@ -3,12 +3,10 @@ package webhook
 import (
 	"slices"
 
-	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/config"
-	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -22,8 +20,7 @@ func (c change) scope(all config.Objects) config.Objects {
 	for ref, object := range all.All() {
 		isChanged := ref.Name == c.name && ref.Kind == c.kind.name
 		mayAffectAll := (isChanged || ref.Kind == "IPAddressPool") && len(namedPools(object)) == 0
-		usesLastValid := meta.IsStatusConditionFalse(*kube.ConditionsOf(object), kube.ConditionValid)
-		if mayAffectAll || usesLastValid {
+		if mayAffectAll || config.IsMarkedInvalid(object) {
 			return all
 		}
 		if isChanged {
