@@ -25,7 +25,6 @@ import (
 	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -46,12 +45,27 @@ import (
 // Command is the first argument that makes the speaker's program run a [Ring].
 const Command = "migration"
 
+// daemonSet is the name of the DaemonSet, and the label "app" of its pods.
+const daemonSet = "herald-migration"
+
 // CacheOptions returns the options for the cache that a Ring reads.
 func CacheOptions(namespace string) cache.Options {
 	o := kube.ControllerCache(namespace)
 	o.ReaderFailOnMissingInformer = false // the first read starts a watch
-	o.ByObject[&corev1.Pod{}] = cache.ByObject{Label: labels.SelectorFromSet(labels.Set{"app": "herald-migration"})}
+	// No one selector matches the pods of this DaemonSet and the speakers of every installer.
+	o.ByObject[&corev1.Pod{}] = cache.ByObject{Transform: stripPod}
 	return o
+}
+
+// stripPod keeps only the labels and the node, because the namespace can have many other pods.
+func stripPod(object any) (any, error) {
+	if pod, ok := object.(*corev1.Pod); ok {
+		pod.Annotations = nil
+		pod.ManagedFields = nil
+		pod.Spec = corev1.PodSpec{NodeName: pod.Spec.NodeName}
+		pod.Status = corev1.PodStatus{}
+	}
+	return object, nil
 }
 
 // Ring is the ring of the nodes that have a pod of the DaemonSet. It stands in for the failure
@@ -106,7 +120,7 @@ func (r *Ring) Start(ctx context.Context) error {
 
 // update passes the present facts to the loop, and returns the problem.
 func (r *Ring) update(ctx context.Context) error {
-	objects, err := r.read(ctx)
+	objects, members, err := r.read(ctx)
 	if err != nil {
 		return err
 	}
@@ -118,14 +132,19 @@ func (r *Ring) update(ctx context.Context) error {
 	otherProxy := nodecheck.OtherProxy(ctx, links)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.view = viewOf(r.node, objects.Nodes, links)
+	r.view = viewOf(r.node, members, links)
 	r.otherProxy = otherProxy
 	r.Loop.SetConfig(c)
+	if err := checkMembers(c, members); err != nil {
+		return err
+	}
 	return problemOf(r.status, c, r.node, plan.Networks(links))
 }
 
-// read leaves out the BGPPeers, which can hold passwords, and the nodes without a pod.
-func (r *Ring) read(ctx context.Context) (config.Objects, error) {
+// read returns the configuration, and the members: the nodes with a pod of the DaemonSet. The
+// configuration also has the nodes with only a speaker, because clients can enter there. It lacks
+// the BGPPeers, which can hold passwords.
+func (r *Ring) read(ctx context.Context) (o config.Objects, members []lb.Node, err error) {
 	var (
 		pools       v1beta1.IPAddressPoolList
 		l2          v1beta1.L2AdvertisementList
@@ -134,18 +153,36 @@ func (r *Ring) read(ctx context.Context) (config.Objects, error) {
 		nodes       corev1.NodeList
 		pods        corev1.PodList
 	)
-	err := kube.List(ctx, r.cache, r.namespace, &pools, &l2, &bgp, &communities, &nodes, &pods)
-	o := config.Objects{
+	err = kube.List(ctx, r.cache, r.namespace, &pools, &l2, &bgp, &communities, &nodes, &pods)
+	o = config.Objects{
 		Pools: pools.Items, L2Advertisements: l2.Items, BGPAdvertisements: bgp.Items,
 		Communities: communities.Items, Node: r.node,
 	}
+	isMember := map[string]bool{}
+	hasSpeaker := map[string]bool{}
+	for _, pod := range pods.Items {
+		switch {
+		case pod.Labels["app"] == daemonSet:
+			isMember[pod.Spec.NodeName] = true
+		case isSpeaker(pod.Labels):
+			hasSpeaker[pod.Spec.NodeName] = true
+		}
+	}
 	for _, node := range nodes.Items {
-		isOnNode := func(p corev1.Pod) bool { return p.Spec.NodeName == node.Name }
-		if slices.ContainsFunc(pods.Items, isOnNode) {
+		if isMember[node.Name] {
+			members = append(members, kube.Node(&node))
+		}
+		if isMember[node.Name] || hasSpeaker[node.Name] {
 			o.Nodes = append(o.Nodes, kube.Node(&node))
 		}
 	}
-	return o, err
+	return o, members, err
+}
+
+// isSpeaker knows the labels of the manifests and of the charts, which MetalLB and Herald share. It
+// ignores the label with the name, because the user of a chart can choose that.
+func isSpeaker(labels map[string]string) bool {
+	return labels["component"] == "speaker" || labels["app.kubernetes.io/component"] == "speaker"
 }
 
 // viewOf knows each node by the addresses of its Node that are in a network of this one.

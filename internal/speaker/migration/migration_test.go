@@ -6,6 +6,12 @@ import (
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+
+	"github.com/herald-lb/herald/api/v1beta1"
+	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
 )
@@ -65,6 +71,58 @@ func TestThePodIsReadyOnlyIfEachPoolReachesAllItsNodes(t *testing.T) {
 			L2Advertisements: []lb.L2Advertisement{{Pools: []lb.PoolName{"p"}, Nodes: test.nodes}},
 		}
 		got := problemOf(test.status, c, "a", plan.Networks(links))
+		if (got == nil) != (test.want == "") || !strings.Contains(fmt.Sprint(got), test.want) {
+			t.Errorf("%s: the problem is %v, want %q", name, got, test.want)
+		}
+	}
+}
+
+func TestASpeakerWithoutAPodOfTheMigrationIsAProblem(t *testing.T) {
+	type labels = map[string]string
+	var (
+		migration    = labels{"app": daemonSet}
+		fromManifest = labels{"app": "metallb", "component": "speaker"}
+		fromChart    = labels{"app.kubernetes.io/name": "own", "app.kubernetes.io/component": "speaker"}
+		controller   = labels{"app": "metallb", "component": "controller"}
+	)
+	const problem = "node c has a speaker, but no pod of herald-migration"
+	for name, test := range map[string]struct {
+		podsOnC     []labels
+		deselectsC  bool
+		wantMembers int
+		want        string
+	}{
+		"both pods":                 {podsOnC: []labels{migration, fromManifest}, wantMembers: 3},
+		"between two speakers":      {podsOnC: []labels{migration}, wantMembers: 3},
+		"no speaker":                {podsOnC: []labels{controller}, wantMembers: 2},
+		"a speaker of the manifest": {podsOnC: []labels{fromManifest}, wantMembers: 2, want: problem},
+		"a speaker of a chart":      {podsOnC: []labels{fromChart}, wantMembers: 2, want: problem},
+		"a speaker without clients": {podsOnC: []labels{fromManifest}, deselectsC: true, wantMembers: 2},
+	} {
+		meta := metav1.ObjectMeta{Namespace: "ns", Name: "lan"}
+		pool := &v1beta1.IPAddressPool{ObjectMeta: meta}
+		pool.Spec.Addresses = []string{"192.0.2.200/29"}
+		ad := &v1beta1.L2Advertisement{ObjectMeta: meta}
+		ad.Spec.NodeSelectors = []v1beta1.LabelSelector{{MatchLabels: labels{"selected": "true"}}}
+		api := fake.NewClientBuilder().WithScheme(kube.Scheme()).WithObjects(pool, ad)
+		for node, pods := range map[string][]labels{"a": {migration}, "b": {migration}, "c": test.podsOnC} {
+			selected := labels{"selected": fmt.Sprint(node != "c" || !test.deselectsC)}
+			api.WithObjects(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: node, Labels: selected}})
+			for i, podLabels := range pods {
+				pod := &corev1.Pod{Spec: corev1.PodSpec{NodeName: node}}
+				pod.ObjectMeta = metav1.ObjectMeta{Namespace: "ns", Name: fmt.Sprint(node, i), Labels: podLabels}
+				_, _ = stripPod(pod) // as in the cache
+				api.WithObjects(pod)
+			}
+		}
+
+		r := &Ring{node: "a", namespace: "ns", cache: api.Build()}
+		objects, members, err := r.read(t.Context())
+		if err != nil || len(members) != test.wantMembers {
+			t.Errorf("%s: %d members, error %v", name, len(members), err)
+		}
+		c, _ := r.keeper.Parse(objects)
+		got := checkMembers(c, members)
 		if (got == nil) != (test.want == "") || !strings.Contains(fmt.Sprint(got), test.want) {
 			t.Errorf("%s: the problem is %v, want %q", name, got, test.want)
 		}

@@ -8,6 +8,29 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
+// checkMembers names the nodes that can announce an address, but are not in the ring. Their
+// connections break when they move. All pods report that, because such a node has no pod that could.
+func checkMembers(c lb.Config, members []lb.Node) error {
+	isMember := map[lb.NodeName]bool{}
+	for _, node := range members {
+		isMember[node.Name] = true
+	}
+	var missing []lb.NodeName
+	for _, ads := range c.AdvertisementsByPool() {
+		for _, node := range ads.Nodes() {
+			if !isMember[node] {
+				missing = append(missing, node)
+			}
+		}
+	}
+	if missing == nil {
+		return nil
+	}
+	return fmt.Errorf("node %s has a speaker, but no pod of %s; "+
+		"give that DaemonSet the nodeSelector and the tolerations of the speakers",
+		lb.JoinNames(lb.SortedSet(missing)), daemonSet)
+}
+
 // problemOf says why a connection could break when it moves to this node, or returns nil.
 func problemOf(s lb.SecondChance, c lb.Config, self lb.NodeName, own []lb.Network) error {
 	switch {
