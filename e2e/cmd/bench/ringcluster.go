@@ -63,14 +63,10 @@ func (t *trial) addPods(ctx context.Context, app string, nodes ...lab.Host) erro
 	return t.kubectl(ctx, "wait pods --for condition=Ready --timeout 1m --selector app="+app)
 }
 
-// awaitRing waits until each node has proven its hops to all others. The released commit has no
-// second chance, and needs only gossip.
+// awaitRing waits until each node has proven its hops to all others.
 func (t *trial) awaitRing(ctx context.Context) error {
 	if err := herald.AwaitGossip(ctx, t.cluster, t.cluster.NodeNames()...); err != nil {
 		return err
-	}
-	if t.commit == herald.Released {
-		return nil
 	}
 	return herald.AwaitRing(ctx, t.cluster, t.cluster.NodeNames()...)
 }

@@ -33,8 +33,8 @@ func (t *trial) installForwarder(ctx context.Context, nodes int) error {
 	)
 }
 
-// unmoved measures what the second chance costs connections that do not need it. Each commit has a
-// lab, and they take turns in changing order.
+// unmoved measures whether the rules of the second chance cost connections that do not need them
+// more than in the released commit. Each commit has a lab, and they take turns in changing order.
 func unmoved(ctx context.Context, t *trial) (err error) {
 	if err := lab.Down(ctx, t.lab); err != nil { // that of an earlier experiment
 		return err

@@ -11,7 +11,11 @@ import (
 // Comments elsewhere name a release by that number, as in "format 5".
 const (
 	// Released is the latest release. Its speakers must work beside those of the working tree.
-	Released = "6680f038" // format 7
+	// Its format adds the second chance's probes and reports.
+	Released = "a16ce0b2" // format 8
+	// BeforeSecondChance is the last release whose speakers pass no segments, and answer no probes
+	// of the second chance.
+	BeforeSecondChance = "6680f038" // format 7
 	// BeforeDefaultTolerance is the last release that gives physical nodes no pause tolerance by
 	// default, and that installs a disruption budget.
 	BeforeDefaultTolerance = "2067391e" // format 7

@@ -88,9 +88,9 @@ func TestANodeWithTheSecondChanceOffLetsNoConnectionHang(t *testing.T) {
 	})
 }
 
-// An upgrade passes through this state, and may stop in it.
-func TestANodeWithTheReleasedSpeakerLetsNoConnectionHang(t *testing.T) {
-	released := must.Get(herald.BuildCommit(t.Context(), root, herald.Released, "binaries"))(t)
+// An upgrade from format 7 passes through this state, and may stop in it.
+func TestASpeakerFromBeforeTheSecondChanceLetsNoConnectionHang(t *testing.T) {
+	released := must.Get(herald.BuildCommit(t.Context(), root, herald.BeforeSecondChance, "binaries"))(t)
 	s := begin(t)
 	s.checkWithoutSecond(func() {
 		s.afterwards(func(s scene) {

@@ -69,6 +69,7 @@ func TestADirectUpgradeKeepsObjectsAndAddresses(t *testing.T) {
 		{commit: herald.BeforeSignOfRoutes},
 		{commit: herald.BeforeFilter},
 		{commit: herald.BeforeDefaultTolerance},
+		{commit: herald.BeforeSecondChance},
 		{commit: herald.Released},
 	} {
 		t.Run(release.commit, func(t *testing.T) {
