@@ -30,7 +30,7 @@ type cluster struct {
 	dynamic          dynamic.Interface
 	// timeout limits how long a step may make no progress.
 	timeout time.Duration
-	// migrates means that the user has asked for a migration, and that there are speakers to replace.
+	// migrates means that the user has asked for a migration, and that MetalLB is installed.
 	migrates bool
 }
 

@@ -104,7 +104,7 @@ func connectForInstall(ctx context.Context, s settings) (*cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.migrates = s.migrate && found != nil
+	c.migrates = s.migrate && hasMetalLB(found)
 	for _, i := range found {
 		if err := i.checkReplace(s.migrate); err != nil {
 			return nil, err

@@ -65,6 +65,12 @@ func installationsOf(workloads []workload) (found []installation) {
 	return found
 }
 
+// hasMetalLB is false once Herald's controller is applied. If that run was interrupted, its
+// DaemonSet herald-migration is still there.
+func hasMetalLB(found []installation) bool {
+	return slices.ContainsFunc(found, func(i installation) bool { return !i.herald })
+}
+
 // isComponent reports whether the workload is a controller or a speaker. In a chart, the user can
 // change the label with the name, but the programs still need their environment variables.
 func (w workload) isComponent() bool {

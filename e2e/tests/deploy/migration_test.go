@@ -22,6 +22,8 @@ func (u user) imitateMetalLB() map[lab.Host][]netip.Addr {
 		kubectl -n metallb-system patch daemonset speaker -p '{"spec": {"template": {"spec": {"containers": [
 			{"name": "speaker", "args": ["--second-chance=false", "--l2-restart-time=0", "--l2-drain-time=0"]}]}}}}'`)
 	must.Succeed(u.t, herald.AwaitReady(u.ctx, cluster))
+	// The installer knows Herald by this Deployment. Its pods stay, and the next one adopts them.
+	u.run("kubectl -n metallb-system delete deployment controller --cascade=orphan")
 	u.run("make push IMAGES=registry.example.org/herald") // the compiler would compete with the lab for the CPU
 	return map[lab.Host][]netip.Addr{lab.Client: onLAN, lab.Far: routed}
 }
