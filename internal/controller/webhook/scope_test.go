@@ -77,6 +77,25 @@ func TestTheScopeHasOnlyWhatAChangeCanAffect(t *testing.T) {
 	}
 }
 
+// An invalid object counts with its last valid version, which can name other pools and ranges.
+func TestAnInvalidObjectNeedsAFullReview(t *testing.T) {
+	c := withPools(t, 5, advertisementsOfOnePool["BGP"])
+	k, raw := parse(t, "IPAddressPool new: {addresses: [192.0.2.0/24]}")
+	object, _ := k.decode(raw)
+	next := change{k, object.GetName(), object}
+	for ref, other := range c.objects.All() {
+		conditions := kube.ConditionsOf(other)
+		*conditions = []metav1.Condition{{Type: kube.ConditionValid, Status: metav1.ConditionFalse}}
+		if got := len(next.scope(c.objects).Pools); got != 5 {
+			t.Errorf("%v is invalid, and the review has %d of 5 pools", ref, got)
+		}
+		*conditions = nil
+	}
+	if got := len(next.scope(c.objects).Pools); got != 0 {
+		t.Errorf("all objects are valid, and the review has %d pools", got)
+	}
+}
+
 // store applies a change, and writes the statuses as the controller would.
 func (c *cluster) store(next change) {
 	var keeper config.Keeper
