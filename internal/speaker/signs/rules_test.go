@@ -102,6 +102,45 @@ func TestOnlyLostRulesFail(t *testing.T) {
 	}
 }
 
+// nodeByFamily has separate rules for each IP family, as kube-proxy does.
+type nodeByFamily struct{ ipv4, ipv6 fakeNode }
+
+func (n *nodeByFamily) trace(target netip.AddrPort) (netip.Addr, error) {
+	if target.Addr().Is6() {
+		return n.ipv6.trace(target)
+	}
+	return n.ipv4.trace(target)
+}
+
+func (*nodeByFamily) connects(context.Context, netip.AddrPort) bool { return false }
+
+func TestEachFamilyIsCheckedWithItsOwnTarget(t *testing.T) {
+	for _, want := range []fitness.ByFamily[fitness.Evidence]{
+		{IPv4: works, IPv6: failed},
+		{IPv4: failed, IPv6: works},
+	} {
+		var got fitness.ByFamily[fitness.Evidence]
+		services := listOf(service(1, "10.96.0.9"), service(2, "fd00::9"))
+		rules := NewRules(services, func(e fitness.ByFamily[fitness.Evidence]) { got = e })
+		node := &nodeByFamily{}
+		rules.tracer = node
+		rules.changed.Store(true)
+		rules.check(t.Context(), 0)
+
+		if want.IPv4 == failed {
+			node.ipv4.Store(flushed)
+		} else {
+			node.ipv6.Store(flushed)
+		}
+		for now := time.Second; now < time.Minute; now += time.Second {
+			rules.check(t.Context(), now)
+		}
+		if got != want {
+			t.Errorf("the evidence is %+v, want %+v", got, want)
+		}
+	}
+}
+
 func TestTheTargetIsTheOldestServiceWithRules(t *testing.T) {
 	ignored := service(1, "10.96.0.1")
 	ignored.Service.Labels = map[string]string{lb.ProxyNameLabel: ""}
