@@ -113,6 +113,29 @@ func TestWhatIsNoLoss(t *testing.T) {
 	}
 }
 
+func TestLateRepliesMakeUpForMissingOnes(t *testing.T) {
+	const pings = 100
+	for name, tc := range map[string]struct {
+		// replies has the number of each sample.
+		replies []int
+		want    bool
+	}{
+		"a queue fills fast, drains, and fills slowly": {[]int{70, 130, 95, 95, 95, 95, 95, 95}, false},
+		"the same without late replies":                {[]int{70, 100, 95, 95, 95, 95, 95, 95}, true},
+		"duplicates, and then loss":                    {[]int{1000, 50, 50, 50, 50, 50, 50, 50}, true},
+	} {
+		var s lossState
+		for _, replies := range tc.replies {
+			s.pings = pings
+			s.replies = replies
+			s.record(s.takeSample())
+		}
+		if s.steady != tc.want {
+			t.Errorf("%s: loss is reported: %t", name, s.steady)
+		}
+	}
+}
+
 func TestAReportOfLossEndsByItself(t *testing.T) {
 	for name, tc := range map[string]struct {
 		then network
