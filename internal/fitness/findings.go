@@ -19,7 +19,7 @@ func proxyText(s Signs) string {
 	case s.Proxy == Silent:
 		return "kube-proxy has never answered its health check"
 	}
-	return "kube-proxy has failed"
+	return "kube-proxy or its replacement has failed"
 }
 
 // rulesText names the IP family if the other one works.

@@ -257,7 +257,7 @@ var takeoverReasons = ReasonGroup{
 		{
 			ProxyFailed, "The health check of kube-proxy fails on the node, so it may forward to Pods that are gone; " +
 				"or the node has lost the rules of kube-proxy, as after a reload of its firewall.",
-			"Check kube-proxy on that node, and restart it if its rules are lost.",
+			"Check kube-proxy or its replacement on that node, and restart it if its rules are lost.",
 		},
 		{
 			APIServerLost, "The node has lost the API server, so its kube-proxy may forward to Pods that are gone.",

@@ -33,7 +33,7 @@ func TestExplainNode(t *testing.T) {
 				c.report(n, plan.Report{Networks: networks("eth0 10.0.0.0/24")})
 			}
 		}, "noUsableLink: this node has no usable interface for IPv4: the L2Advertisement permits only eth7"},
-		"kube-proxy has failed on the node": {func(c *cluster) { c.suffer(proxyFails, "node-a") }, "kubeProxyFailed: kube-proxy has failed"},
+		"kube-proxy has failed on the node": {func(c *cluster) { c.suffer(proxyFails, "node-a") }, "kubeProxyFailed: kube-proxy or its replacement has failed"},
 		"the node has no pod network":       {func(c *cluster) { c.suffer(unavailable, "node-a") }, "nodeNetworkUnavailable: the condition NetworkUnavailable is True"},
 	} {
 		t.Run(name, func(t *testing.T) {

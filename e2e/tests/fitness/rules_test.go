@@ -31,7 +31,7 @@ func TestKubeProxyStops(t *testing.T) {
 
 	end := time.After(40 * time.Second)
 	s.stopProxy()
-	s.awaitTold("status", string(s.victim)+": kube-proxy has failed", problem)
+	s.awaitTold("status", string(s.victim)+": kube-proxy or its replacement has failed", problem)
 	s.awaitTold("doctor", "kube-proxy works on all nodes", "!kube-proxy works on all nodes ok", problem)
 	s.awaitAnnounced()
 	c.checkNoneBroken()

@@ -115,7 +115,7 @@ func TestAListOfNodesFollowsTheirFitness(t *testing.T) {
 			c.reports("b", proxyIs(fitness.Failed))
 			c.wantListed(allThree, "True", "")
 			c.replacePod()
-			c.wantListed(withoutB, "True", "left out: b (kube-proxy has failed)")
+			c.wantListed(withoutB, "True", "left out: b (kube-proxy or its replacement has failed)")
 			for _, e := range []fitness.Evidence{fitness.Recovered, fitness.Faltering, fitness.Failed, fitness.Recovered} {
 				c.reports("b", proxyIs(e))
 				c.wantListed(withoutB, "True", "left out: b")
@@ -189,7 +189,7 @@ func TestAnnouncedSaysWhetherClientsFail(t *testing.T) {
 			c.reports("b", proxyIs(fitness.Failed))
 			c.wantListed(address, "True", "layer 2: b")
 			c.replacePod()
-			c.wantListed(address, "False", "b: kube-proxy has failed")
+			c.wantListed(address, "False", "b: kube-proxy or its replacement has failed")
 		},
 		"an unfit node over BGP": func(c *cluster) {
 			tor := []lb.PeerName{"tor"}
@@ -201,7 +201,7 @@ func TestAnnouncedSaysWhetherClientsFail(t *testing.T) {
 			known := outlook.Cluster{Survey: c.controller.nodes.Survey()}
 			service, _ := c.controller.endpoints.of(kube.Service(c.Service("web")))
 			got := announcedCondition(known.Judge(service, nil, by))
-			if got.Status != "True" || got.Message != "BGP: a to tor; only the last choice: b (kube-proxy has failed)" {
+			if got.Status != "True" || got.Message != "BGP: a to tor; only the last choice: b (kube-proxy or its replacement has failed)" {
 				c.T.Errorf("condition %+v", got)
 			}
 		},
