@@ -4538,6 +4538,7 @@ data:
     - ^nodelocaldns.*
     - ^lxc.*
     - ^vxlan(-v6)?\.calico$
+    - ^bpf(in|out)\.cali$
     - ^cilium_.*
     - ^ovn-k8s-.*
     - ^ovn0$

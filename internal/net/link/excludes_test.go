@@ -20,7 +20,10 @@ func TestTheDefaultExcludes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, want := range map[string]bool{"ovn0": true, "kube-bridge": true, "br-0123456789ab": true, "br-ex": false, "br-lan": false, "br0": false, "eth0": false} {
+	for name, want := range map[string]bool{
+		"ovn0": true, "kube-bridge": true, "br-0123456789ab": true, "bpfin.cali": true, "bpfout.cali": true,
+		"br-ex": false, "br-lan": false, "br0": false, "eth0": false,
+	} {
 		if pattern := excludedBy(name, patterns); (pattern != "") != want {
 			t.Errorf("%s is excluded by %q", name, pattern)
 		}

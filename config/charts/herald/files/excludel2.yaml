@@ -23,6 +23,7 @@ data:
     - ^nodelocaldns.*
     - ^lxc.*
     - ^vxlan(-v6)?\.calico$
+    - ^bpf(in|out)\.cali$
     - ^cilium_.*
     - ^ovn-k8s-.*
     - ^ovn0$
