@@ -159,7 +159,7 @@ func (w *wiring) addServicesAndSigns() {
 // translatedServices returns the Services for which this node needs kube-proxy's rules.
 func (w *wiring) translatedServices() iter.Seq[*plan.ServiceEndpoints] {
 	var services servicestore.Services
-	if w.host.OtherProxy() == "" {
+	if w.host.Proxy().WithoutNAT == "" {
 		services = w.services.All()
 	}
 	return maps.Values(services)
@@ -182,7 +182,7 @@ func (w *wiring) addFiltering() {
 		ServicePorts: w.services.ServicePorts,
 		Zone:         func(ctx context.Context) string { return kube.Zone(ctx, w.mgr.GetClient(), o.node) },
 		Probe:        filtering.Answers,
-		OtherProxy:   w.host.OtherProxy,
+		OtherProxy:   func() string { return w.host.Proxy().WithoutNAT },
 		Report: func(s lb.FilterStatus) {
 			w.reporter.State().UpdateNode(func(n *report.Node) { n.Filter = &s })
 		},
@@ -198,7 +198,7 @@ func (w *wiring) addPassing() *passing.Loop {
 	loop := passing.New(w.logger, settings, passing.Dependencies{
 		Liveness:   w.engines.Driver,
 		Filter:     &filterpassing.Client{Socket: settings.Socket},
-		OtherProxy: w.host.OtherProxy,
+		OtherProxy: func() string { return w.host.Proxy().WithoutSecondChance },
 		Report: func(s lb.SecondChance) {
 			w.reporter.State().UpdateNode(func(n *report.Node) { n.SecondChance = &s })
 		},

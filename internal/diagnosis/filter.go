@@ -46,7 +46,8 @@ func explainFilter(state lb.FilterState) (cause, remedy string) {
 			"Load the kernel modules nf_tables, nft_ct, nft_reject_inet and nf_conntrack_netlink " +
 				"on the node, and let the container filter have NET_ADMIN and NET_RAW."
 	case lb.FilterNoEffect:
-		return "the proxy does not use netfilter's NAT", "Use kube-proxy in nftables or iptables mode, or give clients timeouts or TCP keepalives."
+		return "the proxy does not use netfilter's NAT",
+			"Use only kube-proxy in nftables or iptables mode, or give clients timeouts or TCP keepalives."
 	}
 	return fmt.Sprintf("its state is %q", state), "Update kubectl herald, which does not know this state."
 }

@@ -40,7 +40,7 @@ func (d *Diagnosis) judgeRing(pool lb.PoolName, a netip.Addr, in entries) Surviv
 			out = out.worse(d.judgeHops(node, subnets, nodes))
 		}
 	}
-	return out
+	return d.withLimitsOfEBPF(out, nodes)
 }
 
 // judgeSpeakers looks only at the states that the speakers report.

@@ -14,7 +14,9 @@ type Survival struct {
 	Survive bool `json:"survive"`
 	Unknown bool `json:"unknown,omitempty"`
 	// Reason is set unless they survive: a state of [lb.SecondChance], or a constant below.
-	Reason  string `json:"reason,omitempty"`
+	Reason string `json:"reason,omitempty"`
+	// Caveat can be set if they survive: [LostCanHang] or [UnlessCiliumIsProxy].
+	Caveat  string `json:"caveat,omitempty"`
 	Message string `json:"message"`
 	Remedy  string `json:"remedy,omitempty"`
 }
@@ -64,12 +66,14 @@ func (s Survival) severity() int {
 	switch {
 	case s.Reason == NoOtherNode:
 		return 0
-	case s.Survive:
+	case s.Survive && s.Caveat == "":
 		return 1
-	case s.Unknown:
+	case s.Survive:
 		return 2
+	case s.Unknown:
+		return 3
 	}
-	return 3
+	return 4
 }
 
 // Survivals gives all commands their [Survival]. It judges the addresses that have the same pool,

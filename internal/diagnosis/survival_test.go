@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -161,6 +162,31 @@ func TestWhetherConnectionsSurviveAMove(t *testing.T) {
 				t.Errorf("got %+v, want the reason %q", got, c.want)
 			}
 		})
+	}
+}
+
+func TestTheAnswerNamesTheLimitsOfEBPF(t *testing.T) {
+	calico := func(n *report.Node) { n.Filter = &lb.FilterStatus{State: lb.FilterNoEffect} }
+	cilium := func(n *report.Node) { n.Host = &lb.Host{Cilium: true} }
+	for name, c := range map[string]struct {
+		plugin       func(*report.Node)
+		losesHop     bool
+		caveat, text string
+	}{
+		"Calico":                   {calico, false, LostCanHang, "can hang without a reset"},
+		"Calico's host endpoints":  {calico, true, "", "a host endpoint"},
+		"Cilium beside kube-proxy": {cilium, false, UnlessCiliumIsProxy, "unless Cilium's kubeProxyReplacement is on"},
+	} {
+		r := newRingTest(3)
+		r.edit(1, c.plugin)
+		if c.losesHop {
+			r.loseHop()
+		}
+		r.advertisements = r.View.Config.AdvertisementsByPool()
+		got := r.Survivals().OfService(r.service, r.service.Addresses)
+		if got.Survive == c.losesHop || got.Caveat != c.caveat || !strings.Contains(got.Message+got.Remedy, c.text) {
+			t.Errorf("%s: got %+v", name, got)
+		}
 	}
 }
 

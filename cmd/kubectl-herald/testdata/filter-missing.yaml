@@ -13,4 +13,4 @@ status: {node: {version: 5, filter: {state: refused, message: operation not supp
 apiVersion: metallb.io/v1beta1
 kind: ConfigurationState
 metadata: {namespace: metallb-system, name: speaker-node3}
-status: {node: {version: 5, filter: {state: noEffect, message: kube-proxy in IPVS mode}}}
+status: {node: {version: 5, filter: {state: noEffect, message: Calico in eBPF mode}}}

@@ -26,7 +26,7 @@ func newExam(d *diagnosis.Diagnosis, s Surroundings) exam {
 		d: d, s: s, problems: d.Problems(), notes: d.Notes(),
 		rivals:   otherProgramHints(d.Namespace, s.Pods, s.CiliumConfiguration),
 		versions: mixedVersions(d.Cluster),
-		survival: survivalOfPools(d),
+		survival: survivalOfPools(d, s),
 	}
 }
 

@@ -14,13 +14,13 @@ type poolSurvival struct {
 }
 
 // survivalOfPools leaves out the pools whose addresses do not move.
-func survivalOfPools(d *diagnosis.Diagnosis) (out []poolSurvival) {
+func survivalOfPools(d *diagnosis.Diagnosis, around Surroundings) (out []poolSurvival) {
 	survivals := d.Survivals()
 	if survivals == nil {
 		return nil
 	}
 	for _, pool := range d.View.Config.Pools {
-		answer := survivals.OfPool(pool)
+		answer := withSettingsOfCilium(survivals.OfPool(pool), around)
 		i := slices.IndexFunc(out, func(s poolSurvival) bool { return s.Survival == answer })
 		switch {
 		case i >= 0:
@@ -32,6 +32,20 @@ func survivalOfPools(d *diagnosis.Diagnosis) (out []poolSurvival) {
 	return out
 }
 
+// withSettingsOfCilium decides what the speakers cannot see: whether Cilium takes the Services
+// from a kube-proxy that still runs.
+func withSettingsOfCilium(answer diagnosis.Survival, s Surroundings) diagnosis.Survival {
+	if answer.Caveat != diagnosis.UnlessCiliumIsProxy || s.CiliumConfiguration == nil {
+		return answer
+	}
+	if _, isProxy := ciliumProxy(s); isProxy {
+		return diagnosis.CanBreak(string(lb.FilterNoEffect), "Cilium's kubeProxyReplacement is on",
+			"Give clients timeouts or TCP keepalives. The filter for dead pods has no effect either.")
+	}
+	answer.Caveat = ""
+	return answer
+}
+
 // checkSurvival never finds a problem, because all else works without the second chance.
 func checkSurvival(all []poolSurvival) Check {
 	if len(all) == 0 {
@@ -41,15 +55,19 @@ func checkSurvival(all []poolSurvival) Check {
 	switch {
 	case slices.ContainsFunc(all, func(s poolSurvival) bool { return !s.Survive && !s.Unknown }):
 		check.Skipped = "no, they can break: see the hints"
-	case len(survivalHints(all)) > 0:
+	case slices.ContainsFunc(all, isUnconfirmed):
 		check.Skipped = "not confirmed: see the hints"
 	}
 	return check
 }
 
+func isUnconfirmed(s poolSurvival) bool {
+	return s.Unknown || s.Caveat == diagnosis.UnlessCiliumIsProxy
+}
+
 func survivalHints(all []poolSurvival) (out []diagnosis.Problem) {
 	for _, s := range all {
-		if !s.Survive {
+		if !s.Survive || s.Caveat != "" {
 			message := "IPAddressPool " + lb.JoinNames(s.pools) + ": " + s.Message
 			out = append(out, diagnosis.Problem{Message: message, Reason: s.Reason, Remedy: s.Remedy})
 		}

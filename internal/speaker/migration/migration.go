@@ -129,7 +129,7 @@ func (r *Ring) update(ctx context.Context) error {
 	}
 	c, _ := r.keeper.Parse(objects) // MetalLB and Herald report the problems
 	links := r.Links.Links()
-	otherProxy := nodecheck.OtherProxy(ctx, links)
+	otherProxy := nodecheck.FindProxy(ctx, links).WithoutSecondChance
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.view = viewOf(r.node, members, links)

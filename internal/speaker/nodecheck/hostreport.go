@@ -36,8 +36,8 @@ type HostReport struct {
 	// mu guards proxy, and keeps an older report from replacing a newer one.
 	mu    sync.Mutex
 	proxy proxyMode
-	// otherProxy holds a string. It can be read while "mu" waits for kube-proxy.
-	otherProxy atomic.Value
+	// judged holds a Proxy. It can be read while "mu" waits for kube-proxy.
+	judged atomic.Value
 }
 
 // NewHostReport returns a HostReport that reads the Node from a cache, and reports in "state".
@@ -49,11 +49,10 @@ func NewHostReport(s HostSettings, nodes client.Reader, links *link.Watcher, sta
 // for a second.
 func (h *HostReport) Update(ctx context.Context) { h.report(ctx, false) }
 
-// OtherProxy names the node's proxy if that does not use the NAT of netfilter, and is empty
-// otherwise.
-func (h *HostReport) OtherProxy() string {
-	name, _ := h.otherProxy.Load().(string)
-	return name
+// Proxy says what the node's proxy rules out. Before the first report, that is nothing.
+func (h *HostReport) Proxy() Proxy {
+	proxy, _ := h.judged.Load().(Proxy)
+	return proxy
 }
 
 // refresh is like Update, but also notices a new mode of kube-proxy.
@@ -72,7 +71,7 @@ func (h *HostReport) report(ctx context.Context, askAgain bool) {
 	links := h.links.Links()
 	h.proxy.learn(ctx, links, askAgain)
 	host := describeHost(h.settings, links, kube.Node(&node), h.proxy.inUse(links))
-	h.otherProxy.Store(h.proxy.other(links))
+	h.judged.Store(h.proxy.judge(links))
 	h.state.UpdateNode(func(n *report.Node) { n.Host = &host })
 }
 
@@ -87,7 +86,7 @@ func describeHost(s HostSettings, links []lb.Link, node lb.Node, usesIPVS bool) 
 	}
 	h.KubeRouter = holdsServices(links, linkevents.KubeRouterLink)
 	h.IPVS = usesIPVS || h.KubeRouter
-	h.Cilium = slices.ContainsFunc(links, func(l lb.Link) bool { return l.Name == ciliumLink })
+	h.Cilium = hasLink(links, ciliumLink)
 	for _, l := range links {
 		if linkevents.IsServiceLink(l.Name) {
 			continue

@@ -1,7 +1,6 @@
 package nodecheck
 
 import (
-	"cmp"
 	"context"
 	"io"
 	"net/http"
@@ -18,12 +17,27 @@ const (
 	// --metrics-bind-address.
 	proxyModeURL = "http://127.0.0.1:10249/proxyMode"
 	ciliumLink   = "cilium_host"
+	// calicoEBPFLink exists only in Calico's eBPF mode. That mode translates before netfilter, also
+	// while kube-proxy runs.
+	calicoEBPFLink = "bpfin.cali"
+	// maxUnanswered lets kube-proxy be away for five minutes, the longest backoff of a container.
+	maxUnanswered = int(5 * time.Minute / checkInterval)
 )
 
+// Proxy says what the node's proxy rules out. Each field names the proxy, or is empty.
+type Proxy struct {
+	// WithoutNAT is set if the proxy does not use the NAT of netfilter. The filter for dead pods then
+	// has no effect, and kube-proxy's rules do not matter.
+	WithoutNAT string
+	// WithoutSecondChance is set unless the proxy is known to take the segments of its connections,
+	// and to leave all others to netfilter. Calico's eBPF mode does both.
+	WithoutSecondChance string
+}
+
 // proxyPlugins names the network plugins that can replace kube-proxy, by a link that they create.
+// They also have this link if they leave Services to kube-proxy.
 var proxyPlugins = map[string]string{
 	ciliumLink:    "Cilium",
-	"bpfin.cali":  "Calico in eBPF mode",
 	"ovn-k8s-mp0": "OVN-Kubernetes",
 }
 
@@ -52,6 +66,8 @@ type proxyMode struct {
 	asked bool
 	// last is the last answer of kube-proxy. It outlasts a restart of kube-proxy.
 	last string
+	// unanswered counts the questions since that answer.
+	unanswered int
 }
 
 // inUse reports whether the link is in use. Without an answer of kube-proxy, a link with addresses is.
@@ -64,26 +80,35 @@ func (p *proxyMode) usesNAT() bool { return p.last == "iptables" || p.last == "n
 // replacement names the network plugin that has replaced kube-proxy, if any. The health port does
 // not tell, because these plugins can serve it, too.
 func (p *proxyMode) replacement(links []lb.Link) string {
-	if p.usesNAT() {
+	// An old answer does not count, because kube-proxy may have been removed in favor of the plugin.
+	if p.usesNAT() && p.unanswered <= maxUnanswered {
 		return ""
 	}
 	return proxyPlugin(links)
 }
 
-// other names the node's proxy if that does not use the NAT of netfilter, and is empty otherwise.
-func (p *proxyMode) other(links []lb.Link) string {
+// judge says what the node's proxy rules out.
+func (p *proxyMode) judge(links []lb.Link) Proxy {
+	other := p.replacement(links)
 	if p.inUse(links) || holdsServices(links, linkevents.KubeRouterLink) {
-		return "IPVS"
+		other = "IPVS"
 	}
-	return p.replacement(links)
+	if other == "" && hasLink(links, calicoEBPFLink) {
+		return Proxy{WithoutNAT: "Calico in eBPF mode"}
+	}
+	return Proxy{WithoutNAT: other, WithoutSecondChance: other}
 }
 
-// OtherProxy is like [HostReport.OtherProxy], for a program that reports nothing. It can wait for
+func hasLink(links []lb.Link, name string) bool {
+	return slices.ContainsFunc(links, func(l lb.Link) bool { return l.Name == name })
+}
+
+// FindProxy is like [HostReport.Proxy], for a program that reports nothing. It can wait for
 // kube-proxy for a second.
-func OtherProxy(ctx context.Context, links []lb.Link) string {
+func FindProxy(ctx context.Context, links []lb.Link) Proxy {
 	p := proxyMode{url: proxyModeURL}
 	p.learn(ctx, links, true)
-	return p.other(links)
+	return p.judge(links)
 }
 
 // learn asks kube-proxy if the links leave a doubt. Unless "again" is set, it asks only once.
@@ -94,7 +119,11 @@ func (p *proxyMode) learn(ctx context.Context, links []lb.Link, again bool) {
 		p.last = ""
 	case again || !p.asked:
 		p.asked = true
-		p.last = cmp.Or(askProxyMode(ctx, p.url), p.last)
+		p.unanswered++
+		if mode := askProxyMode(ctx, p.url); mode != "" {
+			p.last = mode
+			p.unanswered = 0
+		}
 	}
 }
 

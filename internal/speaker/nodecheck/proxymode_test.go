@@ -62,15 +62,21 @@ func TestOtherProxiesAreReported(t *testing.T) {
 	}
 }
 
-func TestAPluginIsTheProxyUnlessKubeProxyTellsItsMode(t *testing.T) {
-	for _, c := range []struct{ link, answer, want string }{
-		{ciliumLink, "", "Cilium"},
-		{ciliumLink, "ok", "Cilium"},
-		{ciliumLink, "iptables", ""},
-		{ciliumLink, "nftables", ""},
-		{"bpfin.cali", "", "Calico in eBPF mode"},
-		{"ovn-k8s-mp0", "", "OVN-Kubernetes"},
-		{"cni0", "", ""},
+func TestWhatAPluginRulesOut(t *testing.T) {
+	cilium := Proxy{WithoutNAT: "Cilium", WithoutSecondChance: "Cilium"}
+	calico := Proxy{WithoutNAT: "Calico in eBPF mode"}
+	for _, c := range []struct {
+		link, answer string
+		want         Proxy
+	}{
+		{ciliumLink, "", cilium},
+		{ciliumLink, "ok", cilium},
+		{ciliumLink, "iptables", Proxy{}},
+		{ciliumLink, "nftables", Proxy{}},
+		{"bpfin.cali", "", calico},
+		{"bpfin.cali", "iptables", calico},
+		{"ovn-k8s-mp0", "", Proxy{WithoutNAT: "OVN-Kubernetes", WithoutSecondChance: "OVN-Kubernetes"}},
+		{"cni0", "", Proxy{}},
 	} {
 		proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			_, _ = io.WriteString(w, c.answer)
@@ -79,8 +85,37 @@ func TestAPluginIsTheProxyUnlessKubeProxyTellsItsMode(t *testing.T) {
 		links := []lb.Link{{Name: c.link}}
 		p.learn(t.Context(), links, false)
 		proxy.Close()
-		if got := p.replacement(links); got != c.want {
-			t.Errorf("%+v: got %q", c, got)
+		if got := p.judge(links); got != c.want {
+			t.Errorf("%+v: got %+v", c, got)
+		}
+	}
+}
+
+func TestAPluginBecomesTheProxyIfKubeProxyStaysAway(t *testing.T) {
+	var answer atomic.Value
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, answer.Load().(string))
+	}))
+	defer proxy.Close()
+	p := &proxyMode{url: proxy.URL}
+	links := []lb.Link{{Name: ciliumLink}}
+	for _, step := range []struct {
+		name, answer string
+		checks       int
+		want         string
+	}{
+		{"kube-proxy runs", "iptables", 1, ""},
+		{"it restarts slowly", "", maxUnanswered, ""},
+		{"it is gone", "", 1, "Cilium"},
+		{"it is back", "iptables", 1, ""},
+		{"it restarts again", "", 1, ""},
+	} {
+		answer.Store(step.answer)
+		for range step.checks {
+			p.learn(t.Context(), links, true)
+		}
+		if got := p.judge(links).WithoutSecondChance; got != step.want {
+			t.Errorf("%s: got %q, want %q", step.name, got, step.want)
 		}
 	}
 }
