@@ -6,6 +6,7 @@
 #   setup.sh                     also what the other tests and the benchmark need
 #   setup.sh COMMAND:PACKAGE...  each PACKAGE whose COMMAND (or absolute path) is missing
 set -euo pipefail
+tools=$(dirname "$0")
 
 basic=(
 	ip:iproute2 nsenter:util-linux mount:mount nft:nftables iptables:iptables conntrack:conntrack
@@ -35,9 +36,21 @@ if [ "$(id -u)" != 0 ] || ! command -v apt-get >/dev/null; then
 	exit 1
 fi
 echo "Installing Debian packages, with their services disabled: ${missing[*]}"
-# Tests that run in parallel call this script, and apt-get fails while another apt-get runs.
+# Tests that run in parallel call this script. Each call needs policy-rc.d for itself.
 exec 9</var/lib/apt
 flock 9
+
+apt_get() {
+	"$tools/apt-get.sh" "$@" >/dev/null || {
+		echo "apt-get could not install ${missing[*]}. See its messages above." >&2
+		exit 1
+	}
+}
+
+apt_get -q update
+# "check" takes the lock of dpkg, and so waits for the end of another installation. The steps below
+# would otherwise disable the services of that installation, too.
+apt_get -q check
 
 installed() {
 	dpkg-query --show --showformat '${db:Status-Status} ${binary:Package}\n' |
@@ -80,7 +93,4 @@ if [ ! -e $policy ]; then
 fi
 export DEBIAN_FRONTEND=noninteractive
 only_add=(--no-install-recommends --no-upgrade --no-remove)
-{ apt-get -q update && apt-get -qy install "${only_add[@]}" "${missing[@]}"; } >/dev/null || {
-	echo "apt-get could not install ${missing[*]}. See its messages above." >&2
-	exit 1
-}
+apt_get -qy install "${only_add[@]}" "${missing[@]}"

@@ -41,22 +41,24 @@ func debian(name string, programs ...string) source {
 		step: "downloading Debian's " + name + " (a few seconds)",
 		key:  fixedKey(fmt.Sprintf("debian-%x", sum[:3])),
 		fill: func(ctx context.Context, dir string) error {
-			return unpack(ctx, dir, programs, `{ apt-get -q download "$1" || { apt-get -q update && apt-get -q download "$1"; }; } && dpkg-deb -x ./*.deb files`, name)
+			aptGet, err := tool("apt-get.sh")
+			if err != nil {
+				return err
+			}
+			return unpack(ctx, dir, programs, download, aptGet, name)
 		},
 	}
 }
 
 // unpack runs a script that creates the directory "files", and moves the programs from there into dir.
-func unpack(ctx context.Context, dir string, programs []string, script, argument string) error {
+func unpack(ctx context.Context, dir string, programs []string, script string, args ...string) error {
 	work, err := os.MkdirTemp(dir, "")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(work)
-	command := exec.CommandContext(ctx, "sh", "-c", script, "sh", argument)
-	command.Dir = work
-	if output, err := command.CombinedOutput(); err != nil {
-		return fmt.Errorf("%w: %s", err, strings.TrimSpace(string(output)))
+	if err := runScript(ctx, work, script, args...); err != nil {
+		return err
 	}
 	err = filepath.WalkDir(filepath.Join(work, "files"), func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !slices.Contains(programs, entry.Name()) {
@@ -74,6 +76,16 @@ func unpack(ctx context.Context, dir string, programs []string, script, argument
 		if !exists(filepath.Join(dir, program)) {
 			return fmt.Errorf("the package has no program %s", program)
 		}
+	}
+	return nil
+}
+
+// runScript runs a shell script in a directory.
+func runScript(ctx context.Context, dir, script string, args ...string) error {
+	command := exec.CommandContext(ctx, "sh", append([]string{"-c", script, "sh"}, args...)...)
+	command.Dir = dir
+	if output, err := command.CombinedOutput(); err != nil {
+		return fmt.Errorf("%w: %s", err, strings.TrimSpace(string(output)))
 	}
 	return nil
 }
