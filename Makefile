@@ -278,6 +278,7 @@ compile:
 
 .PHONY: lab-programs
 lab-programs:
+	[ "$$(id -u)" != 0 ] || tools/modules.sh
 	[ "$$(id -u)" != 0 ] || { tools/setup.sh basic && cd e2e && $(GO) run ./cmd/lab-programs; }
 
 # Only root can install packages. The test of the alerts needs promtool.
