@@ -62,6 +62,7 @@ jobs:
         suite: ${{ fromJSON(needs.suite-names.outputs.suites) }}
         exclude:
           - suite: bonds # needs Debian
+          - suite: kernels # needs Debian
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
