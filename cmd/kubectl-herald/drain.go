@@ -77,7 +77,7 @@ func drainCommand(a *app) *cobra.Command {
 				fmt.Fprintf(a.ErrOut, "\nServices no longer list the addresses of %s. Change DNS records and port forwardings that name them.", node)
 			}
 			fmt.Fprintf(a.ErrOut, "\n%s announces nothing any more. %s\n%s\n",
-				node, whenSafe(a.now(), d.DrainTime(node, a.now()), d.KeepsConnections(node)), wayBack)
+				node, whenSafe(a.now(), d, node), wayBack)
 			return nil
 		},
 	}
@@ -90,18 +90,25 @@ func drainCommand(a *app) *cobra.Command {
 }
 
 // whenSafe returns the message that tells the user when it is safe to power off the node.
-func whenSafe(now time.Time, drainTime time.Duration, keepsConnections bool) string {
-	const kept = "\nTCP connections that entered at the node stay while it runs, and break when it is turned off."
+func whenSafe(now time.Time, d *diagnosis.Diagnosis, node lb.NodeName) string {
+	drainTime := d.DrainTime(node, now)
 	end := now.Add(drainTime).Format("15:04:05")
-	switch {
-	case keepsConnections && drainTime == 0:
-		return "You can power it off now." + kept
-	case keepsConnections:
-		return "Clients can still use the node until " + end + ": power it off after that." + kept
-	case drainTime == 0:
-		return "You can power it off now."
+	if !d.KeepsConnections(node) {
+		if drainTime == 0 {
+			return "You can power it off now."
+		}
+		return "Open connections can stay on the node until " + end + ": power it off after that."
 	}
-	return "Open connections can stay on the node until " + end + ": power it off after that."
+	kept := "\nTCP connections that entered at the node stay while it runs. "
+	if d.ResetsSilentClients(node) {
+		kept += fmt.Sprintf("They get a reset within %.0f s after it is off.", d.ResetTime().Seconds())
+	} else {
+		kept += "Once it is off, clients that only receive can wait for ever."
+	}
+	if drainTime == 0 {
+		return "You can power it off now." + kept
+	}
+	return "Clients can still use the node until " + end + ": power it off after that." + kept
 }
 
 // predictDrain returns what happens when a node gets the exclude label.

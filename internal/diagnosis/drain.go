@@ -40,3 +40,25 @@ func (d *Diagnosis) KeepsConnections(node lb.NodeName) bool {
 	hasHops := func(h lb.ProvenHops) bool { return len(h.Nodes) > 0 }
 	return r != nil && r.State == lb.FilterWorking && slices.ContainsFunc(r.Hops, hasHops)
 }
+
+// ResetsSilentClients reports whether the clients of a node that keeps connections get a reset
+// after it is off, even if they send nothing. The node must hand its connections over to one that
+// notes them, and Herald must be able to read them.
+func (d *Diagnosis) ResetsSilentClients(node lb.NodeName) bool {
+	involved := []lb.NodeName{node}
+	for _, hops := range d.States[node].SecondChance.Hops {
+		involved = append(involved, hops.Nodes...)
+	}
+	isOld := func(n lb.NodeName) bool { return d.States[n].PredatesNudges }
+	return !slices.ContainsFunc(involved, isOld) && d.withLimitsOfEBPF(survives, involved[:1]).Caveat == ""
+}
+
+// ResetTime returns how soon these clients get their reset after the node is off.
+func (d *Diagnosis) ResetTime() time.Duration {
+	const defaultWait, afterTheWait = 5 * time.Second, 10 * time.Second
+	wait, err := time.ParseDuration(flagOf(d.PodsOf(Speaker), "second-chance-wait"))
+	if err != nil {
+		wait = defaultWait
+	}
+	return wait + afterTheWait
+}

@@ -37,7 +37,7 @@ func (d *Diagnosis) judgeRing(pool lb.PoolName, a netip.Addr, in entries) Surviv
 				return CanBreak(tooManyNodes, fmt.Sprintf("the advertisements select %d nodes in %s", count, subnets[0]),
 					fmt.Sprintf("Select at most %d nodes, with nodeSelectors.", lb.MaxRingNodes))
 			}
-			out = out.worse(d.judgeHops(node, subnets, nodes))
+			out = out.worse(d.judgeHops(pool, node, subnets, nodes))
 		}
 	}
 	return d.withLimitsOfEBPF(out, nodes)
@@ -100,7 +100,7 @@ func explainSecondChance(state lb.FilterState) (cause, remedy string) {
 	case lb.FilterRefused:
 		return "the kernel refuses the rules",
 			"Load the kernel modules nft_dup_ipv4, nft_dup_ipv6, nft_fib_ipv4 and nft_fib_ipv6. " +
-				"The kernel of Talos lacks nft_dup."
+				"In an unprivileged container, such as LXC, new kernels refuse the rules in any case."
 	case lb.FilterNoEffect:
 		return "the proxy is not supported", "Use kube-proxy in nftables or iptables mode."
 	}
@@ -108,7 +108,7 @@ func explainSecondChance(state lb.FilterState) (cause, remedy string) {
 }
 
 // judgeHops says whether a node has proven its hops to all other nodes on one link.
-func (d *Diagnosis) judgeHops(from lb.NodeName, subnets []netip.Prefix, nodes []lb.NodeName) Survival {
+func (d *Diagnosis) judgeHops(pool lb.PoolName, from lb.NodeName, subnets []netip.Prefix, nodes []lb.NodeName) Survival {
 	proven := []lb.NodeName{from}
 	for _, hops := range d.States[from].SecondChance.Hops {
 		if slices.Contains(subnets, hops.Subnet) {
@@ -131,9 +131,15 @@ func (d *Diagnosis) judgeHops(from lb.NodeName, subnets []netip.Prefix, nodes []
 		return out
 	}
 	cause := fmt.Sprintf("%s gets no answer to its probes from %s in %s", from, lb.JoinNames(silent), subnets[0])
+	rule := fmt.Sprintf("In the firewall of each node, permit outgoing TCP from any source to all addresses of pool %s.", pool)
+	// A working speaker has a message only if its own node drops the probes.
+	if message := d.States[from].SecondChance.Message; message != "" {
+		return CanBreak(HopsNotProven, cause+": "+message, rule+" The speakers notice that within 2 minutes.")
+	}
 	return CanBreak(HopsNotProven, cause,
-		"The nodes pass segments with the client's source address. Check for a switch that filters source "+
-			"addresses, and for a firewall on the nodes. net.netfilter.nf_conntrack_tcp_loose must be 1.")
+		"The nodes pass segments with the client's source address, and probes from 192.0.2.112 or 2001:db8::112 "+
+			"to port 9. Check for a switch or hypervisor that filters these. "+rule+
+			" net.netfilter.nf_conntrack_tcp_loose must be 1.")
 }
 
 // isUnsettled reports whether a node has just started its speaker, or some witness has missed it.

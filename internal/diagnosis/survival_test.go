@@ -205,3 +205,19 @@ func TestTheServicesOfOneNetworkAreJudgedOnce(t *testing.T) {
 		t.Errorf("got %d results, want one", len(survivals.judged))
 	}
 }
+
+func TestOnlyNewSpeakersWithNetfilterResetSilentClients(t *testing.T) {
+	for name, change := range map[string]func(*report.Node){
+		"":                 func(*report.Node) {},
+		"an older speaker": func(n *report.Node) { n.PredatesNudges = true },
+		"eBPF":             func(n *report.Node) { n.Filter = &lb.FilterStatus{State: lb.FilterNoEffect} },
+	} {
+		drained := report.Node{SecondChance: &lb.SecondChance{State: lb.FilterWorking}}
+		change(&drained)
+		var d Diagnosis
+		d.States = map[lb.NodeName]report.Node{"n001": drained}
+		if got := d.ResetsSilentClients("n001"); got != (name == "") {
+			t.Errorf("%q: got %t", name, got)
+		}
+	}
+}

@@ -13,6 +13,7 @@ import (
 	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 
+	"github.com/herald-lb/herald/internal/filter/conntrack"
 	"github.com/herald-lb/herald/internal/filter/wire"
 	"github.com/herald-lb/herald/internal/net/nft"
 )
@@ -195,26 +196,27 @@ func (f *family) sweepIfDue(counts *Counts, keepRules func()) error {
 }
 
 // sweepFlows is a variable so that a test can imitate a large table.
-var sweepFlows = deleteFlows
+var sweepFlows = conntrack.Delete
 
 // sweep deletes the flows that have had no reply, so that their next packet gets another pod. It
 // nudges the open connections that have to end, and deletes what is left of them the last time.
 // A client that has ignored the nudges then gets its reset from a living pod.
 func (f *family) sweep(counts *Counts, keepRules func()) error {
-	deleted, err := sweepFlows(f.Family, func(c flow) bool {
+	deleted, err := sweepFlows(f.Family, func(c conntrack.Flow) bool {
 		keepRules()
-		reset := Endpoint{Address: c.pod, Protocol: c.protocol, Reset: true}
-		avoided := Endpoint{Address: c.pod, Protocol: c.protocol}
+		protocol := nameOfProtocol(c.Protocol)
+		reset := Endpoint{Address: c.Pod, Protocol: protocol, Reset: true}
+		avoided := Endpoint{Address: c.Pod, Protocol: protocol}
 		left := f.sweepsLeft[reset]
 		switch {
-		case c.status&nft.Translated == 0:
+		case c.Status&nft.Translated == 0:
 			return false
-		case c.status&nft.SeenReply == 0:
+		case c.Status&nft.SeenReply == 0:
 			return left > 0 || f.sweepsLeft[avoided] > 0
-		case c.isOpen && left > 1:
+		case c.IsOpen && left > 1:
 			// Unlike a stray ACK, a SYN-ACK passes the connection tracking of Linux firewalls.
 			// As a reply of the tracked flow, it also passes the NetworkPolicies of a client pod.
-			_ = nft.Nudge(c.client, c.pod, nft.SYN|nft.ACK) // the client may have no route
+			_ = nft.Nudge(c.Client, c.Pod, nft.SYN|nft.ACK) // the client may have no route
 			return false
 		}
 		return left > 0

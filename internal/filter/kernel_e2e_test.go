@@ -22,6 +22,7 @@ import (
 	"github.com/go-kit/log"
 	"golang.org/x/sys/unix"
 
+	"github.com/herald-lb/herald/internal/filter/conntrack"
 	"github.com/herald-lb/herald/internal/net/nft"
 	"github.com/herald-lb/herald/internal/net/nstest"
 )
@@ -251,7 +252,7 @@ func TestALostConnectionThatMeetsADeadPodGetsAResetAtOnce(t *testing.T) {
 		conn := n.open("tcp", n.service)
 		time.Sleep(short) // a delayed ACK would be tracked again
 		n.filterPod(false)
-		_, err := deleteFlows(nft.FamilyOf(n.service.Addr()), func(flow) bool { return true })
+		_, err := conntrack.Delete(nft.FamilyOf(n.service.Addr()), func(conntrack.Flow) bool { return true })
 		n.must(err)
 		_ = conn.SetDeadline(time.Now().Add(nft.Lifetime))
 		_, _ = conn.Write([]byte{1})
@@ -276,7 +277,7 @@ func TestSilentClientsGetAReset(t *testing.T) {
 		n.awaitResets(clients...)
 		n.filterPod(true)
 		rules := n.nft("list ruleset") // kube-proxy runs nft(8), too
-		if strings.Contains(rules, "Error") || !strings.Contains(rules, "ct id . tcp sport @ended") {
+		if strings.Contains(rules, "Error") || !strings.Contains(rules, "meta priority @ended") {
 			n.t.Errorf("nft(8) cannot show the table:\n%s", rules)
 		}
 		if answers(udp, short) || !answers(untranslated, long) || n.counts.Resets < 2 {
@@ -330,14 +331,14 @@ func TestAbsentClientsDoNotBlockResets(t *testing.T) {
 // The flows that come before the client's take longer to read than the rules last.
 func TestALargeTableDoesNotBlockResets(t *testing.T) {
 	var isLarge atomic.Bool
-	sweepFlows = func(f nft.Family, choose func(flow) bool) (uint64, error) {
+	sweepFlows = func(f nft.Family, choose func(conntrack.Flow) bool) (uint64, error) {
 		for began := time.Now(); isLarge.Load() && time.Since(began) < nft.Lifetime+short; {
-			choose(flow{})
+			choose(conntrack.Flow{})
 			time.Sleep(10 * time.Millisecond)
 		}
-		return deleteFlows(f, choose)
+		return conntrack.Delete(f, choose)
 	}
-	t.Cleanup(func() { sweepFlows = deleteFlows })
+	t.Cleanup(func() { sweepFlows = conntrack.Delete })
 	n := newNode(t, "ip", "10.0.%d.%d", "/24")
 	conn := n.open("tcp", n.service)
 	time.Sleep(short)
@@ -390,14 +391,14 @@ func TestTheFilterFailsOpen(t *testing.T) {
 // The node may be back when the filter goes on.
 func TestAFilterThatHasHungRenewsNoRules(t *testing.T) {
 	var hangs atomic.Bool
-	sweepFlows = func(_ nft.Family, choose func(flow) bool) (uint64, error) {
+	sweepFlows = func(_ nft.Family, choose func(conntrack.Flow) bool) (uint64, error) {
 		if hangs.Load() {
 			time.Sleep(nft.Lifetime + short)
-			choose(flow{})
+			choose(conntrack.Flow{})
 		}
 		return 0, nil
 	}
-	t.Cleanup(func() { sweepFlows = deleteFlows })
+	t.Cleanup(func() { sweepFlows = conntrack.Delete })
 	n := newNode(t, "ip", "10.0.%d.%d", "/24")
 	conn := n.open("tcp", n.service)
 	hangs.Store(true)
@@ -451,4 +452,11 @@ func TestTheKernelTakesTheLargestState(t *testing.T) {
 	if n.dial("tcp", n.service, short) != nil {
 		t.Error("the last endpoint is not filtered")
 	}
+}
+
+func TestRulesThatWereSavedBesideADeadNodeLoad(t *testing.T) {
+	inBothFamilies(t, func(n *node) {
+		n.filterPod(true)
+		nstest.LoadAtBoot(n.t, n.nft("list ruleset"))
+	})
 }

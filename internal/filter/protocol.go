@@ -5,10 +5,9 @@
 //
 // Package passing is the filter's other job.
 //
-//	protocol.go   What do speaker and filter send each other, and what are the limits?
-//	filter.go     What does a request cause?
-//	table.go      What are the rules?
-//	conntrack.go  How are tracked flows read and deleted?
+//	protocol.go  What do speaker and filter send each other, and what are the limits?
+//	filter.go    What does a request cause?
+//	table.go     What are the rules?
 package filter
 
 import (
@@ -57,6 +56,16 @@ type Endpoint struct {
 }
 
 var protocols = map[string]byte{"TCP": unix.IPPROTO_TCP, "UDP": unix.IPPROTO_UDP, "SCTP": unix.IPPROTO_SCTP}
+
+// nameOfProtocol returns "" for a protocol that no endpoint can have.
+func nameOfProtocol(number byte) string {
+	for name, candidate := range protocols {
+		if candidate == number {
+			return name
+		}
+	}
+	return ""
+}
 
 // Validate returns an error unless Kubernetes permits such an endpoint.
 func (e Endpoint) Validate() error {

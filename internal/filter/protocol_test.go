@@ -39,9 +39,7 @@ func TestTheLargestStateFitsIntoALine(t *testing.T) {
 
 func FuzzParse(f *testing.F) {
 	f.Add([]byte(`{"endpoints":[{"address":"[2001:db8::1]:53","protocol":"UDP","reset":true}],"new":1}`))
-	f.Add([]byte{12, 0, 1, 0x80, 8, 0, 1, 0x80, 4, 0, 1, 0})
 	f.Fuzz(func(t *testing.T, input []byte) {
-		parseFlow(input)
 		state, _ := parseState(input)
 		for _, e := range state.Endpoints {
 			if length := len(elementOf(e).Key); length != 12 && length != 24 {

@@ -15,12 +15,12 @@ import (
 // table has these rules, in the syntax of nft(8). ENDPOINT is "ip daddr . meta l4proto . th dport",
 // OPEN is "@on ct status dnat tcp flags != syn", and NEW is "@on ct status & (dnat|confirmed) == dnat".
 //
-//	chain forwarded  hook forward     OPEN ENDPOINT @reset update @ended { ct id . tcp sport }
-//	                                  OPEN ENDPOINT @reset reject with tcp reset
+//	chain forwarded  hook forward     OPEN ENDPOINT @ending update @clients update @ended
+//	                                  OPEN ENDPOINT @ending reject with tcp reset
 //	                                  NEW ENDPOINT @avoid tcp flags != syn reject with tcp reset
 //	                                  NEW ENDPOINT @avoid drop
 //	chain local      hook output      the last three
-//	chain arriving   hook prerouting  OPEN ct id . tcp sport @ended reject with tcp reset
+//	chain arriving   hook prerouting  OPEN @clients @ended reject with tcp reset
 //
 // The first packet of a flow is dropped before connection tracking stores it, so kube-proxy chooses
 // a pod again for the next. A reset would refuse a SYN, which may still get a living pod. Any other
@@ -30,6 +30,8 @@ import (
 // the dead pod, and the client ignores it. So the connection's next segment is rejected before NAT,
 // which needs Linux 5.9. Matching the reply tuple there would be simpler, but package nftables
 // encodes that in a form that crashes nft(8).
+//
+// No name may be a keyword of nft(8), such as "reset": a saved ruleset would not load.
 type table struct {
 	*nft.Table
 	family nft.Family
@@ -70,7 +72,7 @@ func (t *table) addRules(b *nft.Builder, endpoints []Endpoint) {
 	}
 	on := nft.Rule{}.While(b.Flags[0]).Then(nft.In(t.family)...)
 	open := on.Translated().Protocol(unix.IPPROTO_TCP).Bits(nft.TCPFlags, nft.SYN, 0)
-	toEnd := open.Then(t.lookUp(b, "reset", reset)...)
+	toEnd := open.Then(t.lookUp(b, "ending", reset)...)
 	toAvoid := on.Status(nft.Translated|nft.Confirmed, nft.Translated).Then(t.lookUp(b, "avoid", avoided)...)
 	countReset := b.Count(resets, nft.Rule{}.Reset())
 	rules := []nft.Rule{
@@ -78,28 +80,40 @@ func (t *table) addRules(b *nft.Builder, endpoints []Endpoint) {
 		toAvoid.Protocol(unix.IPPROTO_TCP).Bits(nft.TCPFlags, nft.SYN, 0).Then(countReset...),
 		toAvoid.Then(b.Count(drops, nft.Rule{}.Drop())...),
 	}
-	remember, isRemembered := rememberConnections(b)
+	remember, resetIfRemembered := t.rememberConnections(b)
 	b.Filter("forwarded", nftables.ChainHookForward, nft.FilterPriority, append([]nft.Rule{toEnd.Then(remember...)}, rules...)...)
 	b.Filter("local", nftables.ChainHookOutput, nft.FilterPriority, rules...)
-	b.Filter("arriving", nftables.ChainHookPrerouting, nft.TrackedPriority, open.Then(isRemembered...).Reset())
+	b.Filter("arriving", nftables.ChainHookPrerouting, nft.TrackedPriority, open.Then(resetIfRemembered...))
 }
 
-// rememberConnections adds a set of connections. It returns the statement that adds the connection
-// of a packet, and the match for those in the set.
-func rememberConnections(b *nft.Builder) (add, isAdded nft.Rule) {
-	const connectionID = 23 // NFT_CT_ID. It is a hash of 32 bits, so the key also has the port.
+// rememberConnections adds the sets of connections that have to end. It returns the statement that
+// adds the connection of a packet, and the one that resets those in the sets.
+//
+// Only the ID of a connection is the same before and after NAT. nft(8) cannot load a lookup of it,
+// so it takes a detour through the packet's priority. The client's address and port come first,
+// so that other packets keep their priority.
+func (t *table) rememberConnections(b *nft.Builder) (add, resetIfAdded nft.Rule) {
+	const connectionID = 23 // NFT_CT_ID
 	const first = unix.NFT_REG32_00
 	const untilNextNudge = wire.AnswerTime + nft.Lifetime // a whole sweep lies between two nudges
-	key := nft.Rule{
-		&expr.Ct{Register: first, Key: connectionID},
-		&expr.Payload{DestRegister: first + 1, Base: expr.PayloadBaseTransportHeader, Offset: 0, Len: 2},
+	newSet := func(name string, keyType nftables.SetDatatype, key nft.Rule) (add, isAdded nft.Rule) {
+		set := b.Set(&nftables.Set{Name: name, KeyType: keyType, Dynamic: true, HasTimeout: true})
+		add = key.Then(&expr.Dynset{
+			SrcRegKey: first, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_UPDATE, Timeout: untilNextNudge,
+		})
+		return add, key.Then(&expr.Lookup{SourceRegister: first, SetName: set.Name, SetID: set.ID})
 	}
-	keyType := nftables.MustConcatSetType(nftables.TypeMark, nftables.TypeInetService)
-	set := b.Set(&nftables.Set{Name: "ended", KeyType: keyType, Dynamic: true, HasTimeout: true})
-	add = key.Then(&expr.Dynset{
-		SrcRegKey: first, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_UPDATE, Timeout: untilNextNudge,
+	address := t.family.AddressType()
+	addClient, hasClient := newSet("clients", nftables.MustConcatSetType(address, nftables.TypeInetService), nft.Rule{
+		&expr.Payload{DestRegister: first, Base: expr.PayloadBaseNetworkHeader, Offset: t.family.Source, Len: address.Bytes},
+		&expr.Payload{DestRegister: first + address.Bytes/4, Base: expr.PayloadBaseTransportHeader, Offset: 0, Len: 2},
 	})
-	return add, key.Then(&expr.Lookup{SourceRegister: first, SetName: set.Name, SetID: set.ID})
+	addID, hasID := newSet("ended", nftables.TypeClassID, nft.Rule{
+		&expr.Ct{Register: first, Key: connectionID},
+		&expr.Meta{Register: first, Key: expr.MetaKeyPRIORITY, SourceRegister: true},
+		&expr.Meta{Register: first, Key: expr.MetaKeyPRIORITY},
+	})
+	return addClient.Then(addID...), hasClient.Then(hasID...).Reset()
 }
 
 // elementOf pads each part of the key to a register of 4 bytes.
@@ -111,10 +125,7 @@ func elementOf(e Endpoint) nftables.SetElement {
 
 // lookUp adds a set of endpoints, and returns a match for the packets to them.
 func (t *table) lookUp(b *nft.Builder, name string, elements []nftables.SetElement) nft.Rule {
-	address := nftables.TypeIP6Addr
-	if t.family == nft.IPv4 {
-		address = nftables.TypeIPAddr
-	}
+	address := t.family.AddressType()
 	key := nftables.MustConcatSetType(address, nftables.TypeInetProto, nftables.TypeInetService)
 	set := b.Set(&nftables.Set{Name: name, KeyType: key}, elements...)
 	const first = unix.NFT_REG32_00

@@ -33,6 +33,8 @@ type Link struct {
 	Bonded bool
 	// BondPort means that the link is a port of a bond.
 	BondPort bool
+	// Bridge means that the link is a Linux bridge.
+	Bridge bool
 	// VRF is the VRF device that the link is in, or that the link is. It is empty for the default VRF.
 	VRF string
 	// UnusableReason says why neither ARP nor NDP is possible, such as "down", "no carrier",
@@ -71,7 +73,7 @@ func (l Link) LinkLocal() netip.Addr {
 
 // Equal reports whether all fields are equal.
 func (l Link) Equal(o Link) bool {
-	sameDevice := l.Name == o.Name && l.Index == o.Index && bytes.Equal(l.MAC, o.MAC)
+	sameDevice := l.Name == o.Name && l.Index == o.Index && bytes.Equal(l.MAC, o.MAC) && l.Bridge == o.Bridge
 	sameAddresses := slices.Equal(l.Addrs, o.Addrs) && slices.Equal(l.Preferred, o.Preferred)
 	sameUsability := l.ARP == o.ARP && l.NDP == o.NDP && l.UnusableReason == o.UnusableReason
 	sameMembership := l.Bonded == o.Bonded && l.BondPort == o.BondPort && l.VRF == o.VRF

@@ -10,7 +10,8 @@ const MaxRingNodes = 16
 type SecondChance struct {
 	// State is that of the filter for this job, or one of the two states below.
 	State FilterState
-	// Message has details for people. It may be empty.
+	// Message has details for people. It may be empty. In the state working, it says that the
+	// node's own firewall drops the probes.
 	Message string
 	// Hops is sorted by subnet. It has an entry for each subnet in which the node has a ring. A
 	// node has one ring for each link and IP family, in the subnet with the most nodes.

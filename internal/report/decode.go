@@ -46,6 +46,7 @@ func decodeFields(in *v1beta1.NodeReport) Node {
 		n.Started = in.StartTime.UTC()
 	}
 	n.PredatesSecondChance = in.Version < secondChanceVersion
+	n.PredatesNudges = in.SecondChance != nil && in.Version < nudgesVersion
 	n.BFDPriorityRefused = in.BFDPriorityRefused
 	n.NonStrictARP = in.NonStrictARP
 	n.GossipAddressLost = in.GossipAddressLost

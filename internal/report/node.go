@@ -9,10 +9,13 @@ import (
 )
 
 // Version is the version of status.node that this package writes.
-const Version = 6
+const Version = 7
 
 // secondChanceVersion is the first version that has status.node.secondChance.
 const secondChanceVersion = 6
+
+// nudgesVersion is the first version whose speakers hand connections over, and nudge their clients.
+const nudgesVersion = 7
 
 // Node is what a speaker reports about its node. It is the zero value for a speaker of MetalLB.
 type Node struct {
@@ -46,6 +49,8 @@ type Node struct {
 	SecondChance *lb.SecondChance
 	// PredatesSecondChance means that the report has an older version. Only [Decode] sets it.
 	PredatesSecondChance bool
+	// PredatesNudges is like PredatesSecondChance, for a speaker that has the second chance.
+	PredatesNudges bool
 	// BFDPriorityRefused means that BFD runs without real-time priority.
 	BFDPriorityRefused bool
 	// Conflicts are the addresses of Services that other machines use.

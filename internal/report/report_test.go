@@ -144,7 +144,7 @@ func TestANewerReportIsUsedAndNamed(t *testing.T) {
 	want := everything()
 	state := stored(t, want)
 	state.Status.Node.Version++
-	want.Unread = "status.node.version: 7 is newer than 6, so only the fields of version 6 are used"
+	want.Unread = "status.node.version: 8 is newer than 7, so only the fields of version 7 are used"
 	wantReport(t, report.Decode(state), want)
 }
 

@@ -9,21 +9,21 @@
 // directly. After a lap without a taker, kube-proxy gets the segment.
 //
 //	planner.go  What does an update decide? Begin here.
-//	groups.go   Which addresses share a ring?
+//	groups.go   Which addresses share a ring, and on which links?
 //	rings.go    Which nodes form it?
-//	hops.go     Which of them get segments, and how long does a node wait for a silent one?
+//	hops.go     Which of them get segments and probes, and how long does a node wait for a silent one?
 //
 // # Rare cases: Second chance
 //
 //   - The ring skips a node that has been silent for longer than the wait. Its connections still go
-//     on if their clients send nothing until it is back.
+//     on if their clients send nothing until it is back, and no node has noted them.
 //   - Pings notice a silent node after its pause tolerance. A path between two nodes that fails
 //     only for passed segments is noticed within 5 s. Segments that enter it meanwhile are lost,
 //     and TCP repeats them.
 //   - The rules of a node whose speaker is away stay as they are. If the next node dies meanwhile,
 //     moved connections wait for the new speaker, or break after a minute.
 //   - A node waits for a minute after its link was down, also for a node that has really died
-//     meanwhile. If the link keeps its carrier, the minute counts from the start of the silence.
+//     meanwhile. If the link keeps its carrier and all nodes are silent, it waits for 10 s.
 //   - While a node waits, no lost connection gets a reset from it, in any of its rings.
 //   - A node that has lost its rules resets the moved connections that pass it, until the rules are
 //     back or the others skip it. That takes 2 s after "nft flush ruleset", and up to 5 s after the
@@ -39,6 +39,20 @@
 //   - A link needs an address in a subnet that it shares with the other nodes, of the same IP
 //     family as the Service's address. A /32, a /128 or a link-local address is not enough.
 //   - A client more than 32 routers away may miss some nodes of a large ring.
-//   - A node without the rules answers each probe with an ICMP error to 192.0.2.112 or 2001:db8::112.
+//   - A node without the rules answers each probe with an ICMP error to 192.0.2.112 or 2001:db8::112,
+//     which goes to its default gateway.
+//   - Silent clients get no reset after a shutdown without a drain if the node's network stops before
+//     its filter, or if the next two nodes of its ring go at the same time. Nor do they behind a
+//     firewall that drops segments outside the TCP window, such as pf.
+//   - If a client reuses the ports of a closed connection that another node still tracks, the new one
+//     survives a move. With sequence numbers that happen to fit the old one, as from another machine
+//     behind the same NAT router, it can wait for 2 minutes, and then get a reset.
+//   - A firewall on the nodes that denies only some ports or clients is not noticed. The moved
+//     connections that it denies hang.
+//   - On a bridge, flooded segments are kept from kube-proxy for 10 s, and again after 15 s without
+//     any. A second gap of the owner's cable in between breaks connections. A node that is a virtual
+//     machine on the bridge of another node is not in the ring.
+//   - On a kernel without nft_dup, a ruleset that "nft list ruleset" has saved does not load. Delete
+//     the tables herald-second-chance from the file.
 //   - With kube-proxy in iptables mode, a stray ACK from outside loadBalancerSourceRanges gets a reset.
 package secondchance

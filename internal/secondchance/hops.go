@@ -7,6 +7,7 @@ import (
 )
 
 // A hop is the way to another node of a ring. Each update is followed by a probe over each hop.
+// Only a hop that has never answered gets fewer: see isProbeDue.
 //
 //	new ──answer──► proven ──three misses, or pings fail──► waiting ──the wait ends──► skipped
 //
@@ -23,6 +24,9 @@ const (
 	DefaultWait = 5 * time.Second
 	// MaxWait is also the wait of a node whose own link was down: switch ports return one by one.
 	MaxWait = time.Minute
+	// silentLinkWait is the wait of a node that hears nobody. Its switch may be restarting, but all
+	// other nodes may also be dead, and their clients wait for a reset.
+	silentLinkWait = 10 * time.Second
 	// firstWait is how long a new hop may take to answer. Its node must first learn of this one.
 	firstWait = 2 * time.Second
 	// maxMisses probes in a row make a node wait. With fewer, a lossy link would never end a hold.
@@ -34,6 +38,8 @@ const (
 	busyPause = 250 * time.Millisecond
 	// RestPause spaces them otherwise.
 	RestPause = 2 * time.Second
+	// MaxProbePause spaces the probes over a hop that has not answered for a long time, nor ever.
+	MaxProbePause = 2 * time.Minute
 )
 
 type hopState uint8
@@ -47,8 +53,12 @@ const (
 
 type hop struct {
 	state hopState
-	// answeredAt is when the last probe with an answer was sent.
+	// probedAt is when the last probe was sent.
+	probedAt Time
+	// answeredAt is when the last probe with an answer was sent, or 0.
 	answeredAt Time
+	// incarnation is the last Node.Incarnation.
+	incarnation uint32
 	// failedSince is the last Node.FailedSince. Another value means another failure.
 	failedSince Time
 	// misses counts the probes since the last answer.
@@ -70,7 +80,7 @@ func (p *Planner) updateHop(now Time, m member, l Link, ring []member, f Facts) 
 	node := f.Nodes[m.node]
 	known := p.hops[m.address]
 	if known == nil {
-		return &hop{silentSince: now, failedSince: node.FailedSince}
+		return &hop{probedAt: now, silentSince: now, failedSince: node.FailedSince, incarnation: node.Incarnation}
 	}
 	h := *known
 	if slices.Contains(f.Answered, m.address) {
@@ -89,19 +99,39 @@ func (p *Planner) updateHop(now Time, m member, l Link, ring []member, f Facts) 
 		h.state = isWaiting
 		h.silentSince = min(cmp.Or(h.silentSince, began), began)
 	}
+	hasNews := node.FailedSince != h.failedSince || node.Incarnation != h.incarnation || l.Down
+	if hasNews && h.hasNeverAnswered() {
+		h.silentSince = now // it may answer now, so its probes become frequent again
+	}
 	h.failedSince = node.FailedSince
+	h.incarnation = node.Incarnation
 
 	switch {
 	case h.state != isWaiting:
 	case l.Down:
 		h.extendedUntil = now + MaxWait
 	case l.Silent && p.nodesIn(ring) > 1: // one silent node is no sign of a fault at this end
-		h.extendedUntil = max(h.extendedUntil, h.silentSince+MaxWait)
+		h.extendedUntil = max(h.extendedUntil, h.silentSince+silentLinkWait)
 	}
 	if h.inDoubt() {
 		p.skipIfOverdue(&h, now, node)
 	}
+	if h.isProbeDue(now) {
+		h.probedAt = now
+	}
 	return &h
+}
+
+func (h *hop) hasNeverAnswered() bool { return h.state == isSkipped && h.answeredAt == 0 }
+
+// isProbeDue lets the probes become rare where the network has always dropped them. Each one may
+// end up in the log of a firewall.
+func (h *hop) isProbeDue(now Time) bool {
+	if !h.hasNeverAnswered() {
+		return true
+	}
+	pause := min((h.probedAt-h.silentSince)/2, MaxProbePause)
+	return now-h.probedAt >= pause
 }
 
 func (p *Planner) nodesIn(ring []member) (count int) {

@@ -20,13 +20,25 @@ type Planner struct {
 	addresses map[place]netip.Addr
 	// probedAt is the time of the last update.
 	probedAt Time
+	// carriers holds the nodes that get segments, or may soon.
+	carriers map[netip.Addr]bool
+	// nudgeUntil is when the nudges for the last lost carrier end.
+	nudgeUntil Time
 }
+
+// nudgeTime lets each client get several nudges. The first ones may be too early for another node,
+// or for a router.
+const nudgeTime = 7 * time.Second
 
 // Decision is the result of an update.
 type Decision struct {
 	Rings []Ring
 	// Hold means that no unknown segment may get a reset.
 	Hold bool
+	// Nudge means that connections may have been lost, and that silent clients must find out.
+	Nudge bool
+	// Unprobed lists the nodes that get no probe this time.
+	Unprobed []netip.Addr
 	// Pause is the time until the next update, unless the facts change sooner.
 	Pause time.Duration
 	// Settled means that each hop has had its time to answer.
@@ -38,13 +50,16 @@ type Decision struct {
 	Proven, Waiting, Skipped int
 }
 
-// Update decides. The caller then sends a probe to the Others of each ring.
+// Update decides. The caller then sends a probe to the Others of each ring, except to the Unprobed.
 func (p *Planner) Update(now Time, f Facts) Decision {
 	d := Decision{Pause: RestPause, Settled: true}
 	next := Planner{Wait: p.Wait, hops: map[netip.Addr]*hop{}, addresses: map[place]netip.Addr{}, probedAt: now}
 	ranges := 0
 	for _, g := range f.Groups {
 		for _, l := range workingFirst(f.Links) {
+			if !g.usesLink(l.Name) {
+				continue
+			}
 			members := p.membersOn(l, g, f)
 			if members == nil {
 				continue
@@ -59,15 +74,43 @@ func (p *Planner) Update(now Time, f Facts) Decision {
 				if m.node != f.Self && next.hops[m.address] == nil {
 					next.hops[m.address] = p.updateHop(now, m, l, members, f)
 					d.add(next.hops[m.address], l, f.Nodes[m.node])
+					if next.hops[m.address].probedAt != now {
+						d.Unprobed = append(d.Unprobed, m.address)
+					}
 				}
 			}
 			d.Rings = append(d.Rings, next.ring(l, g, members, f))
 		}
 	}
+	next.planNudges(now, p, &d)
 	*p = next
 	d.Hops = p.provenHops()
 	d.OmittedPools = lb.SortedSet(d.OmittedPools)
 	return d
+}
+
+// planNudges asks for nudges after a carrier was lost, also if it is back: it may have rebooted.
+// They cost a living connection only a duplicate ACK. During a hold, they would be in vain.
+func (p *Planner) planNudges(now Time, before *Planner, d *Decision) {
+	p.carriers = map[netip.Addr]bool{}
+	for _, r := range d.Rings {
+		for _, a := range r.Others {
+			// The previous speaker may have used a new hop.
+			if slices.Contains(r.Carriers, a) || p.hops[a].state == isNew {
+				p.carriers[a] = true
+			}
+		}
+	}
+	hasLost := false
+	for a := range before.carriers {
+		hasLost = hasLost || !p.carriers[a]
+	}
+	p.nudgeUntil = before.nudgeUntil
+	isPostponed := d.Hold && before.probedAt < before.nudgeUntil
+	if hasLost || isPostponed {
+		p.nudgeUntil = now + nudgeTime
+	}
+	d.Nudge = !d.Hold && now < p.nudgeUntil
 }
 
 // workingFirst lets a working link decide about a hop that two links in one subnet share.
@@ -85,7 +128,7 @@ func workingFirst(links []Link) []Link {
 
 // ring skips a node that has lost the pod network. It knows its connections, but they would hang.
 func (p *Planner) ring(l Link, g Group, members []member, f Facts) Ring {
-	r := Ring{Link: l.Index, Ranges: g.ranges, Self: members[0].address}
+	r := Ring{Link: l, Ranges: g.ranges, Self: members[0].address}
 	grades := fitness.Compare(f.Fitness, g.nodes, fitness.Demand{Address: r.Self})
 	for _, m := range members[1:] {
 		r.Others = append(r.Others, m.address)

@@ -44,8 +44,13 @@ type cluster struct {
 	t       *testing.T
 	planner Planner
 	config  lb.Config
-	facts   Facts
-	now     Time
+	links   []lb.Link
+	orphans map[lb.PoolName][]netip.Addr
+	// probes counts the probes to each node, and nudges the decisions that ask for nudges.
+	probes map[netip.Addr]int
+	nudges int
+	facts  Facts
+	now    Time
 	// silent holds the nodes that do not answer.
 	silent map[netip.Addr]bool
 	Decision
@@ -53,13 +58,14 @@ type cluster struct {
 
 func newCluster(t *testing.T, nodes int) *cluster {
 	c := &cluster{t: t, planner: Planner{Wait: DefaultWait}, now: time.Hour, silent: map[netip.Addr]bool{}}
+	c.probes = map[netip.Addr]int{}
 	c.facts = Facts{Self: nameOf(2), Nodes: map[lb.NodeName]Node{}}
 	ad := lb.L2Advertisement{Pools: []lb.PoolName{"lan"}}
 	for n := 1; n <= nodes; n++ {
 		ad.Nodes = append(ad.Nodes, nameOf(n))
 		c.facts.Nodes[nameOf(n)] = Node{Gossip: addressOf(n), Networks: networks(addressOf(n).String() + "/24")}
 	}
-	c.facts.Links = []Link{{Index: 7, Networks: networks("10.0.0.2/24", "::/0")}}
+	c.facts.Links = []Link{{Index: 7, Name: "eth0", Networks: networks("10.0.0.2/24", "::/0")}}
 	c.config = lb.Config{Pools: []lb.Pool{pool("lan", "10.0.0.200", "10.0.0.250")}, L2Advertisements: []lb.L2Advertisement{ad}}
 	return c
 }
@@ -71,12 +77,22 @@ func settled(t *testing.T, nodes int) *cluster {
 }
 
 func (c *cluster) step() {
-	c.facts.Groups = Groups(c.config, c.facts.Self)
+	c.facts.Groups = Groups(Config{Config: c.config, Self: c.facts.Self, Links: c.links, Orphans: c.orphans})
 	c.Decision = c.planner.Update(c.now, c.facts)
 	c.facts.Answered = nil
 	for _, r := range c.Rings {
-		isSilent := func(a netip.Addr) bool { return c.silent[a] }
-		c.facts.Answered = append(c.facts.Answered, slices.DeleteFunc(slices.Clone(r.Others), isSilent)...)
+		for _, a := range r.Others {
+			if slices.Contains(c.Unprobed, a) {
+				continue
+			}
+			c.probes[a]++
+			if !c.silent[a] {
+				c.facts.Answered = append(c.facts.Answered, a)
+			}
+		}
+	}
+	if c.Nudge {
+		c.nudges++
 	}
 }
 
@@ -261,10 +277,13 @@ func TestASilentLinkProlongsTheWaitOnlyForSeveralNodes(t *testing.T) {
 	c.facts.Links[0].Silent = true
 	c.cut(1)
 	c.cut(3)
-	c.run(50 * time.Second)
+	c.run(9 * time.Second)
 	c.expect("with two silent nodes", true)
-	c.run(11 * time.Second)
-	c.expect("after a minute", false)
+	c.run(2 * time.Second)
+	c.expect("in time for a reset within 15 s", false)
+	if !c.Nudge {
+		t.Error("the clients must wait until TCP repeats a segment")
+	}
 
 	c = settled(t, 2)
 	c.facts.Links[0].Silent = true
@@ -347,5 +366,114 @@ func TestAPoolWithTooManyRangesTakesNoRoomFromOthers(t *testing.T) {
 	c.run(0)
 	if len(c.Rings) != 1 || len(c.Rings[0].Ranges) != 1 || !slices.Equal(c.OmittedPools, []lb.PoolName{"a-wide"}) {
 		t.Errorf("%d rings; omitted: %v", len(c.Rings), c.OmittedPools)
+	}
+}
+
+func TestClientsAreNudgedAfterEachKindOfLoss(t *testing.T) {
+	for name, lose := range map[string]func(*cluster){
+		"power cut": func(c *cluster) { c.cut(3) },
+		"quick reboot": func(c *cluster) {
+			c.cut(3)
+			c.run(3 * time.Second)
+			clear(c.silent)
+		},
+		"shutdown": func(c *cluster) {
+			c.edit(3, func(n *Node) { n.ShutDown = true })
+			c.silent[addressOf(3)] = true
+		},
+		"deletion": func(c *cluster) { delete(c.facts.Nodes, nameOf(3)) },
+		"new speaker beside a dead node": func(c *cluster) {
+			c.cut(3)
+			c.planner = Planner{Wait: DefaultWait}
+		},
+		"late port": func(c *cluster) {
+			c.facts.Links[0].Down = true
+			c.cut(3)
+			c.run(time.Second)
+			c.facts.Links[0].Down = false
+		},
+	} {
+		c := settled(t, 3)
+		if c.nudges > 0 {
+			t.Fatal("a start causes nudges")
+		}
+		lose(c)
+		for end := c.now + 2*time.Minute; c.now < end; c.now += c.Pause {
+			if c.step(); c.Hold && c.Nudge {
+				t.Errorf("%s: nudges during a hold", name)
+			}
+		}
+		if c.nudges < 3 || c.Nudge {
+			t.Errorf("%s: %d steps with nudges; the last one: %t", name, c.nudges, c.Nudge)
+		}
+	}
+}
+
+func TestProbesBecomeRareWhereNoneWasEverAnswered(t *testing.T) {
+	c := newCluster(t, 4)
+	c.silent[addressOf(3)] = true
+	c.run(5 * time.Second)
+	c.cut(4)
+	c.run(time.Hour)
+	clear(c.probes)
+	c.run(time.Hour)
+	if never, dead := c.probes[addressOf(3)], c.probes[addressOf(4)]; never > 31 || dead < 1800 {
+		t.Errorf("in an hour, %d probes over the hop without any answer, and %d to a dead node", never, dead)
+	}
+	delete(c.silent, addressOf(3))
+	c.run(MaxProbePause + 2*RestPause)
+	c.expect("after the filter of the switch is gone", false, 3, 1)
+}
+
+func TestANewSpeakerGetsAProbeAtOnce(t *testing.T) {
+	c := newCluster(t, 3)
+	c.silent[addressOf(3)] = true
+	c.run(time.Hour + 30*time.Second)
+	clear(c.silent)
+	c.edit(3, func(n *Node) { n.Incarnation++ })
+	c.run(RestPause)
+	c.expect("after the news", false, 3, 1)
+}
+
+func TestRingsFormOnlyWhereClientsCanArrive(t *testing.T) {
+	const both = "[eth0 eth1]"
+	for name, test := range map[string]struct {
+		change func(*lb.Config)
+		want   string
+	}{
+		"pool in a network": {func(*lb.Config) {}, "[eth0]"},
+		"routed pool":       {func(c *lb.Config) { c.Pools[0] = pool("lan", "10.9.0.1", "10.9.0.9") }, both},
+		"named link":        {func(c *lb.Config) { c.L2Advertisements[0].Links = []string{"eth1"} }, "[eth1]"},
+		"BGP": {func(c *lb.Config) {
+			c.BGPAdvertisements = []lb.BGPAdvertisement{{Pools: []lb.PoolName{"lan"}}}
+		}, both},
+	} {
+		c := newCluster(t, 2)
+		c.edit(1, func(n *Node) { n.Networks = networks("10.0.0.1/24", "10.0.1.1/24") })
+		c.edit(2, func(n *Node) { n.Networks = networks("10.0.0.2/24", "10.0.1.2/24") })
+		c.facts.Links = append(c.facts.Links, Link{Index: 8, Name: "eth1", Networks: networks("10.0.1.2/24")})
+		for _, l := range c.facts.Links {
+			c.links = append(c.links, lb.Link{Name: l.Name, Addrs: []netip.Prefix{l.Networks[0].Addr}})
+		}
+		test.change(&c.config)
+		c.run(0)
+		var got []string
+		for _, r := range c.Rings {
+			got = append(got, r.Link.Name)
+		}
+		if fmt.Sprint(got) != test.want {
+			t.Errorf("%s: rings on %v, want %s", name, got, test.want)
+		}
+	}
+}
+
+func TestAnAddressKeepsItsRingWhileItsPoolIsGone(t *testing.T) {
+	c := settled(t, 3)
+	c.config.Pools = nil
+	c.orphans = map[lb.PoolName][]netip.Addr{"lan": addresses(201, 200, 210)}
+	c.run(0)
+	c.expect("without the pool", false, 3, 1)
+	if got := fmt.Sprint(c.Rings[0].Ranges); got != "[[10.0.0.200 10.0.0.201] [10.0.0.210 10.0.0.210]]" {
+		t.Errorf("ranges: %s", got)
 	}
 }

@@ -35,8 +35,11 @@ type Facts struct {
 
 // Link is a link of this node.
 type Link struct {
-	Index    int
-	Networks []lb.Network
+	Index int
+	Name  string
+	// BridgeMAC is the address of the link if that is a bridge.
+	BridgeMAC []byte
+	Networks  []lb.Network
 	// Down means that the link does not work, or has not recovered yet.
 	Down bool
 	// Silent means that nobody replies to pings on the link.
@@ -47,6 +50,8 @@ type Link struct {
 type Node struct {
 	// Gossip is the address of its speaker.
 	Gossip netip.Addr
+	// Incarnation identifies its speaker.
+	Incarnation uint32
 	// Networks are those in which the node last forwarded packets.
 	Networks []lb.Network
 	// FailedSince estimates when the node stopped replying to pings, or is 0 if it replies.
@@ -71,8 +76,7 @@ func (n Node) addressIn(subnet netip.Prefix) netip.Addr {
 // Ring says where the unknown segments go that arrive on a link for some addresses. They leave on
 // the same link, so that they pass a strict rp_filter as the client's own do.
 type Ring struct {
-	// Link is the index of the link.
-	Link int
+	Link Link
 	// Ranges holds the first and last address of each range, sorted.
 	Ranges [][2]netip.Addr
 	// Self is the address by which the other nodes know this one.

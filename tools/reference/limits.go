@@ -92,6 +92,8 @@ var codeLimits = []limit{
 	{"second chance", "nodes that a pool's advertisements select in a subnet", "lb.MaxRingNodes", "", noSecond},
 	{"second chance", "rings of one node", "secondchance.MaxRings", "", noSecond},
 	{"second chance", "address ranges of one node", "secondchance.MaxRanges", "", noSecond},
+	{"second chance", "notes of one node and IP family", "passing.MaxNotes", "", "Further silent clients get no reset."},
+	{"second chance", "nudges of one node and IP family, each second", "passing.NudgeRate", "", "Resets come later."},
 	{"second chance", "`--second-chance-wait`", "secondchance.MaxWait", "s", noStart},
 	{"ping", "answers of one node, each second", "echo.maxAnswers", "", "Requests get no answer."},
 	{"ping", "answers to one source, each second", "icmptap.maxResponsesForSender", "", "Requests get no answer."},

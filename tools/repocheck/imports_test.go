@@ -118,8 +118,9 @@ var rules = map[string]rule{
 
 	"internal/apiaddress/redirect": {reason: ioPackage, mayImport: []string{"internal/net/nft"}},
 	"internal/net/nft":             {reason: ioPackage, mayImport: []string{"internal/net/rawpacket"}},
-	"internal/filter":              {reason: privileged, mayImport: []string{"internal/net/nft", "internal/filter/wire"}},
-	"internal/filter/passing":      {reason: privileged, mayImport: []string{"internal/net/nft", "internal/filter/wire"}},
+	"internal/filter":              {reason: privileged, mayImport: []string{"internal/net/nft", "internal/filter/wire", "internal/filter/conntrack"}},
+	"internal/filter/passing":      {reason: privileged, mayImport: []string{"internal/net/nft", "internal/net/rawpacket", "internal/filter/wire", "internal/filter/conntrack"}},
+	"internal/filter/conntrack":    {reason: privileged, mayImport: []string{"internal/net/nft"}},
 	"internal/filter/wire":         {reason: privileged},
 	"cmd/herald-filter":            {reason: privileged, mayImport: []string{"internal/filter", "internal/filter/passing", "internal/process/logging"}},
 	"internal/diagnosis/dhcpquery": {reason: ioPackage},

@@ -53,7 +53,7 @@ kind: ConfigurationState
 metadata: {namespace: metallb-system, name: speaker-node1, labels: {metallb.io/component-type: speaker, metallb.io/node-name: node1}}
 status:
   node:
-    version: 6
+    version: 7
     secondChance: {state: working, hops: [{subnet: "192.168.10.0/24", nodes: [node2, node3]}, {subnet: "fd00:10::/64", nodes: [node2, node3]}]}
     links: {networks: [{interface: eth0, prefix: "192.168.10.0/24"}, {interface: eth0, prefix: "fd00:10::/64"}]}
     signs: {proxy: works, apiServer: works, podNetwork: works}
@@ -67,7 +67,7 @@ kind: ConfigurationState
 metadata: {namespace: metallb-system, name: speaker-node2, labels: {metallb.io/component-type: speaker, metallb.io/node-name: node2}}
 status:
   node:
-    version: 6
+    version: 7
     secondChance: {state: working, hops: [{subnet: "192.168.10.0/24", nodes: [node1, node3]}, {subnet: "fd00:10::/64", nodes: [node1, node3]}]}
     links: {networks: [{interface: eth0, prefix: "192.168.10.0/24"}, {interface: eth0, prefix: "fd00:10::/64"}]}
     signs: {proxy: works, apiServer: works, podNetwork: works}
@@ -81,7 +81,7 @@ kind: ConfigurationState
 metadata: {namespace: metallb-system, name: speaker-node3, labels: {metallb.io/component-type: speaker, metallb.io/node-name: node3}}
 status:
   node:
-    version: 6
+    version: 7
     secondChance: {state: working, hops: [{subnet: "192.168.10.0/24", nodes: [node1, node2]}, {subnet: "fd00:10::/64", nodes: [node1, node2]}]}
     links: {networks: [{interface: eth0, prefix: "192.168.10.0/24"}, {interface: eth0, prefix: "fd00:10::/64"}]}
     signs: {proxy: works, apiServer: works, podNetwork: works}

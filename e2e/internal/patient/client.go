@@ -106,6 +106,9 @@ func (c *client) next(ctx context.Context) (time.Time, error) {
 	var due <-chan time.Time
 	var woken <-chan struct{}
 	switch c.state.Kind {
+	case Silent:
+		_, err := c.conn.Read(make([]byte, 1))
+		return time.Now(), err
 	case ReceiveOnly:
 		return c.readClock()
 	case Busy:

@@ -29,9 +29,11 @@ const (
 	Busy        Kind = "busy"         // sends a request every 250 ms
 	Idle        Kind = "idle"         // sends a request at each call of Wake
 	ReceiveOnly Kind = "receive-only" // gets a line every 250 ms, and sends no data
+	// Silent waits for data that never comes, as a watch without events does. Only a reset ends that.
+	Silent Kind = "silent"
 )
 
-// Kinds has all kinds.
+// Kinds has all kinds of clients that get data.
 var Kinds = []Kind{Busy, Idle, ReceiveOnly}
 
 // Options say which connections Open opens.

@@ -23,11 +23,16 @@ type clients struct {
 // connect opens connections of each kind that the function "keep" accepts. It may be nil.
 func (s scene) connect(from lab.Host, addresses []netip.Addr, keep func(patient.Connection) bool) clients {
 	s.Helper()
+	return s.connectKinds(from, addresses, keep, patient.Kinds)
+}
+
+func (s scene) connectKinds(from lab.Host, addresses []netip.Addr, keep func(patient.Connection) bool, kinds []patient.Kind) clients {
+	s.Helper()
 	var open *patient.Clients
 	s.await("the Service to answer", func() (err error) {
 		open, err = patient.Open(s.ctx, patient.Options{
 			Dial: cluster.DialFrom(from), Addresses: patient.Port80(addresses...),
-			Kinds: patient.Kinds, Count: 6, Keep: keep,
+			Kinds: kinds, Count: 6, Keep: keep,
 		})
 		return err
 	})
@@ -57,7 +62,8 @@ func (c clients) wantAlive() {
 		since := time.Now()
 		c.Wake()
 		c.s.await("answers", func() error {
-			if hanging := c.Connections().Hanging(since); len(hanging) > 0 {
+			getsData := func(c patient.Connection) bool { return c.Kind != patient.Silent }
+			if hanging := c.Connections().Where(getsData).Hanging(since); len(hanging) > 0 {
 				return fmt.Errorf("these hang: %s", hanging)
 			}
 			return nil

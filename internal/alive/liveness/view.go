@@ -29,8 +29,8 @@ type View struct {
 
 // OwnLink is a link of this node.
 type OwnLink struct {
-	// Index is the kernel's number for the link.
-	Index int
+	// Link is the link as the kernel has last reported it.
+	lb.Link
 	// Networks are those of the link as of its last carrier.
 	Networks []lb.Network
 	// Down means that the link has no carrier, is cut off, or has not recovered yet.
@@ -186,7 +186,7 @@ func (t *Tracker) describeOwnNode() {
 	}
 	t.view.Links = t.view.Links[:0]
 	for _, l := range t.own.links {
-		t.view.Links = append(t.view.Links, OwnLink{l.Index, l.networks, l.state != up, l.silent()})
+		t.view.Links = append(t.view.Links, OwnLink{l.Link, l.networks, l.state != up, l.silent()})
 	}
 	t.view.GossipDown = t.gossipDown()
 	t.view.Isolated = t.gossipDown() || t.own.gossip != nil && t.own.gossip.silent()

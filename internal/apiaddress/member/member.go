@@ -71,7 +71,7 @@ type member struct {
 func (m *member) run(ctx context.Context, key []byte) (err error) {
 	level.Info(m.logger).Log("msg", "found the network of the address", "link", m.link, "nodeIP", m.addr)
 	ports := append([]uint16{uint16(m.apiPort)}, m.extraPorts...)
-	if m.redirect, err = redirect.Open(redirect.Config{Address: m.address, To: m.addr, Link: m.index, Ports: ports}); err != nil {
+	if m.redirect, err = redirect.Open(redirect.Config{Address: m.address, To: m.addr, Link: m.link, Ports: ports}); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, m.redirect.Close()) }()

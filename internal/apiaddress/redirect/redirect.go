@@ -19,8 +19,8 @@ import (
 type Config struct {
 	// Address is the shared address, and To an address of this node.
 	Address, To netip.Addr
-	// Link is the index of the link on which clients send to the address.
-	Link int
+	// Link is the name of the link on which clients send to the address.
+	Link string
 	// Ports are the TCP ports that are delivered, besides pings. Other ports stay closed, because
 	// firewalld accepts all translated connections.
 	Ports []uint16

@@ -12,7 +12,7 @@ import (
 
 // The table, in the syntax of nft(8):
 //
-//	chain passing      hook prerouting   ip daddr ADDRESS iif LINK @unassigned != @deliver notrack
+//	chain passing      hook prerouting   ip daddr ADDRESS iifname LINK @unassigned != @deliver notrack
 //	chain nudges       hook output       meta priority OWN ip saddr ADDRESS notrack
 //	chain arriving     hook prerouting   ip daddr ADDRESS @deliver, for each port and for pings: dnat to NODE
 //	chain local        hook output       meta priority OWN accept; then the same

@@ -61,8 +61,11 @@ func TestALostConnectionGetsAReset(t *testing.T) {
 		}
 		l.moveTo(entry)
 		l.mustReset(conn)
-		if entry.counts().Laps == 0 || l.nodes[1].counts().Laps+l.nodes[3].counts().Laps != 0 {
-			l.t.Error("the lap has not ended at the node at which it began")
+		if laps := entry.counts().Laps + l.nodes[1].counts().Laps + l.nodes[3].counts().Laps; laps == 0 {
+			l.t.Error("no node has counted the lap")
+		}
+		if notes := entry.notes(); notes != nil {
+			l.t.Errorf("the lost connection is still noted: %v", notes)
 		}
 	})
 }
@@ -152,7 +155,7 @@ func TestOnlyWorkingHopsAnswerProbes(t *testing.T) {
 	inBothFamilies(t, 7, func(l *lan) {
 		prober, good := l.nodes[0], l.nodes[1]
 		filtered, firewalled, without, strict, blocked := l.nodes[2], l.nodes[3], l.nodes[4], l.nodes[5], l.nodes[6]
-		_, err := runNft(fmt.Sprintf(`table bridge guard { chain c { type filter hook forward priority 0;
+		_, err := runNft(fmt.Sprintf(`table bridge guard { chain c { type filter hook forward priority -200;
 			iifname %s meta l4proto tcp %s saddr != %s drop; }; }`, filtered.port, l.nftType, filtered.address))
 		if err != nil {
 			l.t.Fatal(err)
@@ -182,8 +185,33 @@ func TestOnlyWorkingHopsAnswerProbes(t *testing.T) {
 	})
 }
 
-// The imitated kernel refuses the transaction as one without dup does: with ENOENT for a rule.
-func TestAKernelWithoutDupKeepsNoRules(t *testing.T) {
+// The imitated kernel refuses the first transaction as one without dup does. The suite "kernels"
+// boots a real one.
+func TestAKernelWithoutDupUsesTee(t *testing.T) {
+	usual := replace
+	t.Cleanup(func() { replace = usual })
+	hasRefused := map[*nft.Table]bool{}
+	replace = func(table *nft.Table, fill func(*nft.Builder), flags ...bool) error {
+		if !hasRefused[table] {
+			hasRefused[table] = true
+			return unix.ENOENT
+		}
+		return usual(table, fill, flags...)
+	}
+	inBothFamilies(t, 3, func(l *lan) {
+		entry := l.nodes[0]
+		conn := l.openAt(l.nodes[2])
+		l.moveTo(entry)
+		l.mustAnswer(conn)
+		l.await("an answer", func() bool { return entry.apply(l.stateOf(entry)).Answered != nil })
+		if !entry.filter.usesTee {
+			l.t.Error("the rules use dup")
+		}
+	})
+}
+
+// The imitated kernel refuses each transaction with ENOENT for two rules.
+func TestAKernelWithoutAModuleKeepsNoRules(t *testing.T) {
 	l := newLAN(t, nft.IPv4, 3)
 	node := l.nodes[0]
 	conn := l.openAt(l.nodes[1])
@@ -192,7 +220,8 @@ func TestAKernelWithoutDupKeepsNoRules(t *testing.T) {
 	replace = func(table *nft.Table, fill func(*nft.Builder), flags ...bool) error {
 		return usual(table, func(b *nft.Builder) {
 			fill(b)
-			b.Chain("missing", all.Then(&expr.Target{Name: "NO_SUCH_TARGET", Info: &xt.Unknown{}}))
+			missing := all.Then(&expr.Target{Name: "NO_SUCH_TARGET", Info: &xt.Unknown{}})
+			b.Chain("missing", missing, missing)
 		}, flags...)
 	}
 	var err error
@@ -200,7 +229,8 @@ func TestAKernelWithoutDupKeepsNoRules(t *testing.T) {
 		err = node.filter.apply(l.stateOf(node, l.nodes[2]), &Result{})
 		return nil
 	})
-	if !errors.Is(err, unix.ENOENT) || !strings.Contains(err.Error(), "nft_dup") {
+	isOneLine := !strings.Contains(fmt.Sprint(err), "\n")
+	if !errors.Is(err, unix.ENOENT) || !strings.Contains(err.Error(), "nft_dup") || !isOneLine {
 		t.Errorf("the error is %v", err)
 	}
 	l.moveTo(node)
@@ -235,11 +265,20 @@ func TestTheRulesOutlastTheFilterAndThenEnd(t *testing.T) {
 
 func TestTheRulesCanBeSavedAndReturnAfterAFlush(t *testing.T) {
 	inBothFamilies(t, 3, func(l *lan) {
+		l.bridgeUplinks()
 		entry := l.nodes[0]
 		conn := l.openAt(l.nodes[2])
-		l.await("an answer", func() bool { return entry.apply(l.stateOf(entry)).Answered != nil })
+		l.moveTo(entry)
+		l.mustAnswer(conn)
+		drained := l.stateOf(entry)
+		drained.Drained = true
+		l.await("an answer", func() bool { return entry.apply(drained).Answered != nil })
 		saved := entry.nft("list ruleset")
-		entry.nft("flush ruleset\n" + saved)
+		if !entry.filter.usesTee { // nft can list a target of iptables, but cannot load it
+			nstest.LoadAtBoot(l.t, saved)
+			entry.nft("flush ruleset\n" + saved)
+			l.mustAnswer(conn)
+		}
 		entry.nft("flush ruleset")
 		if entry.Succeeds("grep -q 0000 /proc/net/udp /proc/net/udp6") {
 			l.t.Error("the filter keeps a port open")
@@ -341,5 +380,149 @@ func TestTheRingOfAMigrationComesFirst(t *testing.T) {
 		}
 		l.mustAnswer(ofHerald)
 		l.mustReset(ofMetalLB)
+	})
+}
+
+func TestAPartialMigrationIsNoWorseThanNone(t *testing.T) {
+	inBothFamilies(t, 3, func(l *lan) {
+		withoutPod := l.nodes[2]
+		conn := l.openAt(withoutPod)
+		for _, node := range l.nodes[:2] {
+			beside := *node
+			beside.filter = family{Family: l.family, role: ForMigration}
+			beside.apply(l.stateOf(node, withoutPod))
+		}
+		l.moveTo(l.nodes[0])
+		l.mustAnswer(conn)
+	})
+}
+
+// The first node has a new speaker, which has never seen the two nodes that are off.
+func TestALapPassesAllNodesBesideTwoThatAreOff(t *testing.T) {
+	inBothFamilies(t, 6, func(l *lan) {
+		entry, off := l.nodes[0], l.nodes[2:4]
+		conn := l.openAt(l.nodes[5])
+		for _, node := range l.nodes {
+			s := l.stateOf(node, off...)
+			if node == entry {
+				s.Rings[0].Others = s.Rings[0].Carriers
+			}
+			node.apply(s)
+		}
+		l.moveTo(entry)
+		l.mustAnswer(conn)
+	})
+}
+
+func TestAnEditedRangeReachesTheKernel(t *testing.T) {
+	l := newLAN(t, nft.IPv4, 2)
+	entry := l.nodes[0]
+	conn := l.openAt(l.nodes[1])
+	before := l.stateOf(entry)
+	before.Rings[0].Ranges[0][0] = l.address(240)
+	entry.Inside(t, entry.filter.remove)
+	entry.apply(before)
+	entry.apply(l.stateOf(entry))
+	l.moveTo(entry)
+	l.mustAnswer(conn)
+}
+
+// One node still tracks an earlier connection with the same ports.
+func TestAnOldEntrySwallowsNoConnection(t *testing.T) {
+	inBothFamilies(t, 3, func(l *lan) {
+		stale := l.nodes[1]
+		earlier := l.openAt(stale).(*net.TCPConn)
+		from := earlier.LocalAddr()
+		// The node gets no reset, so its entry stays.
+		l.client.nft("table inet mute { chain c { type filter hook output priority 0; meta l4proto tcp drop; }; }")
+		_ = earlier.SetLinger(0)
+		_ = earlier.Close()
+		l.client.nft("delete table inet mute")
+		time.Sleep(time.Second) // the clock moves the sequence numbers out of the old window
+
+		l.dialer.LocalAddr = from
+		conn := l.openAt(l.nodes[2])
+		for _, entry := range []*host{l.nodes[0], stale} {
+			l.moveTo(entry)
+			l.mustAnswer(conn)
+		}
+	})
+}
+
+func TestAFirewallCannotPermitOnlyTheProbes(t *testing.T) {
+	inBothFamilies(t, 2, func(l *lan) {
+		node := l.nodes[0]
+		s := l.stateOf(node)
+		s.Rings[0].Ranges = append(s.Rings[0].Ranges, [2]netip.Addr{l.address(252), l.address(254)})
+		for _, permitted := range []string{
+			fmt.Sprintf("%s saddr %s", l.nftType, ForSpeaker.probeSources[l.family]),
+			"tcp dport 9",
+			fmt.Sprintf("%s daddr %s", l.nftType, l.address(200)),
+			fmt.Sprintf("%s daddr %s-%s", l.nftType, l.address(200), l.address(250)),
+		} {
+			node.nft(fmt.Sprintf(`table inet wall { chain c { type filter hook output priority 0;
+				%s accept; meta l4proto tcp drop; }; }`, permitted))
+			l.await("the firewall to be noticed", func() bool { return node.apply(s).Firewalled.IsValid() })
+			for range 5 {
+				time.Sleep(short / 5)
+				if result := node.apply(s); result.Answered != nil || !result.Firewalled.IsValid() {
+					l.t.Errorf("with only %q permitted, the result is %+v", permitted, result)
+				}
+			}
+			node.nft("delete table inet wall")
+			l.await("an answer", func() bool {
+				result := node.apply(s)
+				return result.Answered != nil && !result.Firewalled.IsValid()
+			})
+		}
+	})
+}
+
+// Firewalls in the network know probes by this form, and so do the speakers of earlier releases.
+func TestProbesLeaveInOneForm(t *testing.T) {
+	inBothFamilies(t, 2, func(l *lan) {
+		node, other := l.nodes[0], l.nodes[1]
+		other.nft(fmt.Sprintf(`table inet seen { chain c { type filter hook prerouting priority raw;
+			%[1]s saddr %[2]s %[1]s daddr %[3]s tcp dport 9 accept; meta l4proto tcp counter; }; }`,
+			l.nftType, ForSpeaker.probeSources[l.family], l.address(200)))
+		answers := 0
+		l.await("four answers", func() bool {
+			answers += len(node.apply(l.stateOf(node)).Answered)
+			return answers >= 4
+		})
+		if odd := other.counter("seen"); odd != 0 {
+			l.t.Errorf("%d probes had another form", odd)
+		}
+	})
+}
+
+func TestProbesCauseNoPacketToTheGateway(t *testing.T) {
+	inBothFamilies(t, 2, func(l *lan) {
+		node, gateway := l.nodes[0], l.client
+		node.IP(l.t, "route add default via "+gateway.address.String())
+		nstest.IP(l.t, "link set "+l.nodes[1].port+" down")
+		node.IP(l.t, "neighbor flush all")
+		isError := "icmp type destination-unreachable"
+		if l.family == nft.IPv6 {
+			isError = "icmpv6 type destination-unreachable"
+		}
+		const count = "table inet %s { chain c { type filter hook %s; %s counter; }; }"
+		node.nft(fmt.Sprintf(count, "made", "output priority -400", isError))
+		gateway.nft(fmt.Sprintf(count, "seen", "prerouting priority raw", isError))
+		awaitError := func() {
+			before := node.counter("made")
+			l.await("an error", func() bool {
+				node.apply(l.stateOf(node))
+				return node.counter("made") > before
+			})
+		}
+		awaitError()
+		node.nft("table inet wall { chain c { type filter hook output priority 0; meta l4proto tcp reject; }; }")
+		node.IP(l.t, "neighbor flush all")
+		awaitError()
+		time.Sleep(short)
+		if seen := gateway.counter("seen"); seen != 0 {
+			l.t.Errorf("the gateway has got %d errors", seen)
+		}
 	})
 }

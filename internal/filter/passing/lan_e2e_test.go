@@ -33,6 +33,7 @@ type lan struct {
 	service netip.AddrPort
 	client  *host
 	nodes   []*host
+	dialer  net.Dialer
 }
 
 // host is a machine. On a node, a NAT rule to a local echo server imitates kube-proxy.
@@ -42,6 +43,8 @@ type host struct {
 	port, mac string
 	address   netip.Addr
 	link      int
+	// bridgeMAC is set if the link is a bridge.
+	bridgeMAC net.HardwareAddr
 	filter    family
 }
 
@@ -52,7 +55,7 @@ func inBothFamilies(t *testing.T, nodes int, test func(*lan)) {
 
 // newLAN returns a LAN in which all nodes pass segments to each other.
 func newLAN(t *testing.T, f nft.Family, nodes int) *lan {
-	l := &lan{t: t, family: f, nftType: "ip", format: "10.0.0.%d"}
+	l := &lan{t: t, family: f, nftType: "ip", format: "10.0.0.%d", dialer: net.Dialer{Timeout: long, KeepAlive: -1}}
 	if f == nft.IPv6 {
 		l.nftType, l.format = "ip6", "fd00::%d"
 	}
@@ -82,11 +85,19 @@ func (l *lan) newHost(number int) *host {
 	nstest.IP(l.t, "link set "+h.port+" master switch")
 	h.IP(l.t, "link set lo up")
 	h.IP(l.t, "link set eth0 address "+h.mac)
+	h.configureLink()
+	l.t.Cleanup(func() { h.Inside(l.t, h.filter.remove) })
+	return h
+}
+
+// configureLink gives eth0 its addresses.
+func (h *host) configureLink() {
+	l := h.lan
 	if l.family == nft.IPv4 {
 		h.IP(l.t, "address add "+h.address.String()+"/24 dev eth0")
 	} else {
 		h.IP(l.t, "address add "+h.address.String()+"/64 dev eth0 nodad")
-		h.IP(l.t, fmt.Sprintf("address add fe80::%d/64 dev eth0 nodad", number))
+		h.IP(l.t, fmt.Sprintf("address add fe80::%d/64 dev eth0 nodad", h.address.As16()[15]))
 	}
 	h.Inside(l.t, func() error {
 		link, err := net.InterfaceByName("eth0")
@@ -95,8 +106,6 @@ func (l *lan) newHost(number int) *host {
 		}
 		return err
 	})
-	l.t.Cleanup(func() { h.Inside(l.t, h.filter.remove) })
-	return h
 }
 
 func (h *host) echo() error {
@@ -115,7 +124,10 @@ func (h *host) echo() error {
 
 // stateOf returns the ring of all nodes, as one of them sees it.
 func (l *lan) stateOf(node *host, skipped ...*host) State {
-	r := Ring{Link: node.link, Self: node.address, Ranges: [][2]netip.Addr{{l.address(200), l.address(250)}}}
+	r := Ring{
+		Link: node.link, LinkName: "eth0", BridgeMAC: node.bridgeMAC,
+		Self: node.address, Ranges: [][2]netip.Addr{{l.address(200), l.address(250)}},
+	}
 	at := slices.Index(l.nodes, node)
 	for _, other := range slices.Concat(l.nodes[at+1:], l.nodes[:at]) {
 		r.Others = append(r.Others, other.address)
@@ -123,7 +135,7 @@ func (l *lan) stateOf(node *host, skipped ...*host) State {
 			r.Carriers = append(r.Carriers, other.address)
 		}
 	}
-	return State{Rings: []Ring{r}, Lifetime: time.Minute}
+	return State{Rings: []Ring{r}, Lifetime: time.Hour}
 }
 
 func (h *host) apply(s State) (result Result) {
@@ -190,7 +202,7 @@ func (l *lan) openAt(node *host) (conn net.Conn) {
 	l.t.Helper()
 	l.moveTo(node)
 	l.client.Inside(l.t, func() (err error) {
-		conn, err = (&net.Dialer{Timeout: long, KeepAlive: -1}).Dial("tcp", l.service.String())
+		conn, err = l.dialer.Dial("tcp", l.service.String())
 		return err
 	})
 	l.t.Cleanup(func() { _ = conn.Close() })

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/netip"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -18,7 +19,7 @@ func largestState(link int) State {
 	}
 	s := State{Lifetime: time.Minute}
 	for i := range MaxRings {
-		r := Ring{Link: link, Self: address(i, 0, 0)}
+		r := Ring{Link: link, LinkName: "eth0", Self: address(i, 0, 0)}
 		for j := range MaxRanges / MaxRings {
 			r.Ranges = append(r.Ranges, [2]netip.Addr{address(i, j+1, 0), address(i, j+1, 9)})
 		}
@@ -41,14 +42,16 @@ func TestTheLargestStateFitsIntoALine(t *testing.T) {
 func TestAnInvalidStateNamesItsField(t *testing.T) {
 	ipv4 := netip.MustParseAddr("10.0.0.1")
 	for field, spoil := range map[string]func(*State){
-		"rings[1].link":     func(s *State) { s.Rings[1].Link = 0 },
-		"rings[0].ranges":   func(s *State) { s.Rings[0].Ranges[0][0] = ipv4 },
-		"rings[2].ranges":   func(s *State) { s.Rings[2].Ranges = nil },
-		"rings[3].ranges":   func(s *State) { s.Rings[3].Self = netip.Addr{} },
-		"rings[0].others":   func(s *State) { s.Rings[0].Others = append(s.Rings[0].Others, s.Rings[0].Self) },
-		"rings[0].carriers": func(s *State) { s.Rings[0].Carriers = []netip.Addr{ipv4} },
-		"rings: more":       func(s *State) { s.Rings = append(s.Rings, s.Rings[0]) },
-		"lifetime":          func(s *State) { s.Lifetime = 0 },
+		"rings[1].link":      func(s *State) { s.Rings[1].Link = 0 },
+		"rings[1].linkName":  func(s *State) { s.Rings[1].LinkName = "sixteen-letters." },
+		"rings[1].bridgeMAC": func(s *State) { s.Rings[1].BridgeMAC = []byte{1} },
+		"rings[0].ranges":    func(s *State) { s.Rings[0].Ranges[0][0] = ipv4 },
+		"rings[2].ranges":    func(s *State) { s.Rings[2].Ranges = nil },
+		"rings[3].ranges":    func(s *State) { s.Rings[3].Self = netip.Addr{} },
+		"rings[0].others":    func(s *State) { s.Rings[0].Others = append(s.Rings[0].Others, s.Rings[0].Self) },
+		"rings[0].carriers":  func(s *State) { s.Rings[0].Carriers = []netip.Addr{ipv4} },
+		"rings: more":        func(s *State) { s.Rings = append(s.Rings, s.Rings[0]) },
+		"lifetime":           func(s *State) { s.Lifetime = 0 },
 	} {
 		s := largestState(1)
 		spoil(&s)
@@ -70,4 +73,29 @@ func FuzzParseState(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestAnEarlierSpeakerNamesNoLink(t *testing.T) {
+	const loopback = 1
+	s := largestState(loopback)
+	s.Rings[0].LinkName = ""
+	line, _ := json.Marshal(s)
+	if got, err := parseState(line); err != nil || got.Rings[0].LinkName != "lo" {
+		t.Errorf("error %v", err)
+	}
+}
+
+// A change that compares equal would not reach the kernel.
+func TestEachFieldOfARingCounts(t *testing.T) {
+	ring := largestState(1).Rings[0]
+	other := largestState(2).Rings[1]
+	other.LinkName = "br0"
+	other.BridgeMAC = []byte{2, 0, 0, 0, 0, 1}
+	for i := range reflect.TypeFor[Ring]().NumField() {
+		changed := ring
+		reflect.ValueOf(&changed).Elem().Field(i).Set(reflect.ValueOf(other).Field(i))
+		if ring.equal(changed) {
+			t.Errorf("equal ignores %s", reflect.TypeFor[Ring]().Field(i).Name)
+		}
+	}
 }

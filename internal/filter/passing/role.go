@@ -12,6 +12,10 @@ import (
 type Role struct {
 	table    string
 	priority nftables.ChainPriority
+	// endTTL marks the end of a lap: see rules.go.
+	endTTL int
+	// tag marks the segments that this process makes.
+	tag nft.Tag
 	// commandPort is a UDP port on the loopback address that no program uses.
 	commandPort uint16
 	// probeSources are addresses for documentation (RFC 5737, RFC 3849).
@@ -23,13 +27,14 @@ type Role struct {
 var (
 	// ForSpeaker is the role of the filter in a speaker's pod.
 	ForSpeaker = Role{
-		table: "herald-second-chance", priority: nft.EarlyPriority, commandPort: 9,
+		table: "herald-second-chance", priority: nft.EarlyPriority, endTTL: OfferTTL + 1, tag: 1, commandPort: 9,
 		probeSources: sources("192.0.2.112", "2001:db8::112"),
 	}
-	// ForMigration comes first, because only its ring has the nodes of MetalLB. The other table gets
-	// the segments whose lap has ended, and begins no second one.
+	// ForMigration comes first, because only its ring has the nodes of MetalLB. Its lap ends with a TTL
+	// at which the other table begins one. So a node that only the speakers' ring has loses nothing.
 	ForMigration = Role{
-		table: "herald-migration", priority: nft.EarlyPriority - 1, commandPort: 8,
+		table: "herald-migration", priority: nft.EarlyPriority - 1, endTTL: ForSpeaker.endTTL + MaxRingNodes,
+		tag: 2, commandPort: 8,
 		probeSources: sources("192.0.2.113", "2001:db8::113"), endsWithProcess: true,
 	}
 )

@@ -16,14 +16,13 @@ import (
 
 // The TTL says how far a segment still has to go. No rule raises it, so no segment can circle,
 // whatever the nodes believe. A client whose segments arrive with less than 32 may get a short lap.
-const (
-	// endTTL marks the end of a lap. A segment with endTTL+n is n places before the node at which
-	// it has entered. Nodes that get no segments count as places, too, so that the nodes need not
-	// agree on who is skipped.
-	endTTL = 16
-	// OfferTTL marks a copy that only the node with the connection takes. The others drop it.
-	OfferTTL = endTTL - 1
-)
+//
+// A lap begins with as many passes as the ring has nodes, and ends at the endTTL of the [Role].
+// Skipped nodes count, although they get no segments. The lap is then longer than it has to be, and
+// passes all living nodes even if they disagree about the others.
+
+// OfferTTL marks a copy that only the node with the connection takes. The others drop it.
+const OfferTTL = 15
 
 // Laps without a taker show a flood. The node then passes nothing for the floodPause. The limits
 // are variables, because a test cannot send so fast on a busy machine.
@@ -34,49 +33,98 @@ var (
 
 const floodPause = 10 * time.Second
 
-// maxErrors limits the ICMP errors that a ring passes in a second.
-const maxErrors = 1000
+// maxInvalid limits the ICMP errors that a ring offers in a second, and also the invalid segments.
+// No lap shows whether they are a flood.
+const maxInvalid = 1000
 
 // The names of the counters.
-const passedCounter, lapsCounter, floodCounter = "passed", "laps", "flood"
+const passedCounter, lapsCounter, floodCounter, openedCounter = "passed", "laps", "flood", "opened"
+
+// content is what a table is built from.
+type content struct {
+	rings   []Ring
+	drained bool
+}
+
+func (c content) equal(o content) bool {
+	return c.drained == o.drained && slices.EqualFunc(c.rings, o.rings, Ring.equal)
+}
 
 // rules builds a table. "nft list table ip herald-second-chance" shows the result.
 type rules struct {
 	*nft.Builder
+	Role
 	family nft.Family
+	// usesTee means that the kernel lacks dup.
+	usesTee bool
 	// on, hold and flooded match while their flags are set.
 	on, hold, flooded nft.Rule
-	// countPassed drops a packet, countFlood accepts it, and countLap returns.
-	countPassed, countLap, countFlood nft.Rule
+	// countPassed drops a packet, countFlood accepts it, and the other two return.
+	countPassed, countLap, countFlood, countOpened nft.Rule
+	// note and forget change the notes about the packet's connection.
+	note, forget nft.Rule
 }
 
-func addRules(b *nft.Builder, f nft.Family, priority nftables.ChainPriority, rings []Ring, p *prober) {
-	flooded := b.Flag("flooded")
-	t := rules{
-		Builder: b, family: f,
-		on: all.While(b.Flags[0]), hold: all.While(b.Flags[1]), flooded: all.While(flooded),
-		countPassed: b.Count(passedCounter, all.Drop()),
-		countLap:    b.Count(lapsCounter, all.Then(perSecond(floodRate, floodBurst, true)).SetFlag(flooded, floodPause)),
-		countFlood:  b.Count(floodCounter, all.Accept()),
+// ringRules are the matches for one ring.
+type ringRules struct {
+	Ring
+	index int
+	// ranges has the addresses of the ring.
+	ranges *nftables.Set
+	// arrives matches the packets for the ring that are addressed to this node.
+	arrives nft.Rule
+}
+
+// fill adds all chains.
+func (t rules) fill(c content, p *prober) {
+	t.addParts()
+	var rings []ringRules
+	for i, r := range c.rings {
+		ranges := t.addRanges(fmt.Sprint("ranges", i), r.Ranges)
+		arrives := arrivesOn(r).Then(t.addressIn(t.family.Destination, ranges)...)
+		rings = append(rings, ringRules{Ring: r, index: i, ranges: ranges, arrives: arrives})
 	}
+
 	unknown := []nft.Rule{p.addRules(t, rings), isForThisNode.Accept()}
 	var untranslated []nft.Rule
-	for i, r := range rings {
-		inRing := all.From(r.Link).Then(t.addRanges(fmt.Sprint("ranges", i), r.Ranges)...)
-		unknown = append(unknown, t.addRing(i, r, inRing)...)
+	for _, r := range rings {
+		unknown = append(unknown, t.addRing(r)...)
+		if c.drained {
+			unknown = append(unknown, r.arrives.Protocol(unix.IPPROTO_TCP).Then(t.countOpened...))
+		}
 		// A lap can end at a node without a pod, where kube-proxy would drop the segment for ever.
-		hasLapped := t.ttl(expr.CmpOpGte, endTTL).Then(t.ttl(expr.CmpOpLt, endTTL+len(r.Others)+1)...)
-		untranslated = append(untranslated, t.on.Then(hasLapped...).Then(inRing...).Then(withoutSYN...).Then(isRouted...).Reset())
+		hasLapped := t.ttl(expr.CmpOpGte, t.endTTL).Then(t.isInLap(r.Ring)...)
+		isLost := t.on.Then(hasLapped...).Then(r.arrives...).Then(withoutSYN...).Then(isRouted...)
+		untranslated = append(untranslated, isLost.Reset())
 	}
+	unknown = append(unknown, t.addBridges(rings)...)
+
 	// Known connections pay for only this one match.
 	isUnknown := all.State(expr.CtStateBitNEW | expr.CtStateBitINVALID)
-	b.Filter("arriving", nftables.ChainHookPrerouting, priority, isUnknown.Then(t.on...).Then(b.Chain("unknown", unknown...)...))
-	b.Untranslated("untranslated", untranslated...)
+	toUnknown := t.Chain("unknown", unknown...)
+	t.Filter("arriving", nftables.ChainHookPrerouting, t.priority, isUnknown.Then(t.on...).Then(toUnknown...))
+	t.Untranslated("untranslated", untranslated...)
+}
+
+// addParts adds the flags, counters and sets that all rings share.
+func (t *rules) addParts() {
+	flooded := t.Flag("flooded")
+	t.on = all.While(t.Flags[0])
+	t.hold = all.While(t.Flags[1])
+	t.flooded = all.While(flooded)
+	isFlood := all.Then(perSecond(floodRate, floodBurst, true))
+	t.countPassed = t.Count(passedCounter, all.Drop())
+	t.countLap = t.Count(lapsCounter, isFlood.SetFlag(flooded, floodPause))
+	t.countFlood = t.Count(floodCounter, all.Accept())
+	t.countOpened = t.Count(openedCounter, all)
+	t.note, t.forget = t.addNotes()
 }
 
 var (
 	all        = nft.Rule{}
 	withoutSYN = all.Protocol(unix.IPPROTO_TCP).Bits(nft.TCPFlags, nft.SYN, 0)
+	withFIN    = all.Protocol(unix.IPPROTO_TCP).Bits(nft.TCPFlags, nft.FIN, nft.FIN)
+	withRST    = all.Protocol(unix.IPPROTO_TCP).Bits(nft.TCPFlags, nft.RST, nft.RST)
 	// isForThisNode matches the addresses of the link itself. A pool may contain them.
 	isForThisNode = addressType(&expr.Fib{FlagIIF: true}, expr.CmpOpEq)
 	isRouted      = addressType(&expr.Fib{}, expr.CmpOpNeq)
@@ -90,54 +138,81 @@ func addressType(lookup *expr.Fib, op expr.CmpOp) nft.Rule {
 }
 
 // addRing adds the chains of a ring, and returns the rules that lead there.
-func (t rules) addRing(i int, r Ring, inRing nft.Rule) []nft.Rule {
+func (t rules) addRing(r ringRules) []nft.Rule {
 	offers := []nft.Rule{t.setTTL(OfferTTL + 1)}
 	for _, to := range r.Carriers {
-		offers = append(offers, all.Dup(to, r.Link))
+		offers = append(offers, t.copyTo(to, r.Ring))
 	}
-	offer := t.Chain(fmt.Sprint("offer", i), append(offers, t.countPassed)...)
+	offer := t.Chain(fmt.Sprint("offer", r.index), append(offers, t.countPassed)...)
+	pass := t.Chain(fmt.Sprint("pass", r.index), t.passOn(r.Ring, offer)...)
 
-	lap := t.Chain(fmt.Sprint("lap", i), slices.Concat([]nft.Rule{
-		t.ttl(expr.CmpOpEq, OfferTTL).Drop(),
-		t.ttl(expr.CmpOpEq, endTTL).Then(t.countLap...),
-		t.ttl(expr.CmpOpLte, endTTL).Accept(),
+	// The segment may be a stray one of this node's own connection, which no lap may reset. Or a
+	// closed connection had the same ports, and another node has the living one.
+	doubtful := t.Chain(fmt.Sprint("doubtful", r.index), all.Then(withinLimit()).Then(offer...))
+	isInvalid := all.State(expr.CtStateBitINVALID)
+	isOffer := t.ttl(expr.CmpOpEq, OfferTTL)
+	isHandOver := isOffer.Then(hasNoNumbers...)
+
+	segment := t.Chain(fmt.Sprint("segment", r.index),
+		isHandOver.Then(withRST...).Then(t.forget...).Drop(),
+		isHandOver.Then(t.note...),
+		isOffer.Drop(),
+
+		// Another node has begun this lap, and has the note. Or it was this node, and nobody has
+		// taken the segment.
+		t.isInLap(r.Ring).Then(t.forget...),
+		t.ttl(expr.CmpOpEq, t.endTTL).Then(t.countLap...),
+		t.ttl(expr.CmpOpLte, t.endTTL).Accept(),
 		t.flooded.Then(t.countFlood...),
-		t.hold.Then(offer...),
-	}, t.passOn(r))...)
+		t.isInLap(r.Ring).Then(pass...),
 
-	isInvalid := inRing.State(expr.CtStateBitINVALID)
+		// The segment comes from the client.
+		withRST.Then(t.forget...).Then(pass...),
+		withFIN.Then(pass...),
+		isInvalid.Then(doubtful...),
+		t.note,
+		pass,
+	)
+
 	tooBig := isInvalid.Protocol(unix.IPPROTO_ICMP).Transport(0, 3, 4) // RFC 1191 section 4
 	if t.family == nft.IPv6 {
 		tooBig = isInvalid.Protocol(unix.IPPROTO_ICMPV6).Transport(0, 2) // RFC 4443 section 3.2
 	}
-	// An invalid segment without FIN or RST may belong to a connection of this node, and stays.
+	tooBig = tooBig.Then(r.arrives...)
 	return []nft.Rule{
-		withoutSYN.State(expr.CtStateBitNEW).Then(inRing...).Then(lap...),
-		withoutSYN.Bits(nft.TCPFlags, nft.FIN, nft.FIN).Then(isInvalid...).Then(lap...),
-		withoutSYN.Bits(nft.TCPFlags, nft.RST, nft.RST).Then(isInvalid...).Then(lap...),
-		tooBig.Then(t.ttl(expr.CmpOpEq, OfferTTL)...).Drop(),
-		tooBig.Then(t.ttl(expr.CmpOpGt, endTTL)...).Then(perSecond(maxErrors, maxErrors, false)).Then(offer...),
+		withoutSYN.Then(r.arrives...).Then(segment...),
+		tooBig.Then(isOffer...).Drop(),
+		tooBig.Then(t.ttl(expr.CmpOpGt, t.endTTL)...).Then(withinLimit()).Then(offer...),
 	}
 }
 
-// passOn returns the rules that send a segment to the next carrier. nftables cannot subtract, so
-// each TTL has its own rule. The first one begins a lap.
-func (t rules) passOn(r Ring) (out []nft.Rule) {
+// isInLap matches the segments that a node has passed, by their TTL.
+func (t rules) isInLap(r Ring) nft.Rule { return t.ttl(expr.CmpOpLte, t.endTTL+len(r.Others)) }
+
+// passOn returns the rules that send a segment to the next carrier, or to all during a hold.
+func (t rules) passOn(r Ring, offer nft.Rule) []nft.Rule {
+	holding := t.hold.Then(offer...)
 	if len(r.Carriers) == 0 {
-		return nil
+		return []nft.Rule{holding, t.forget}
 	}
-	next := r.Carriers[0]
-	places := slices.Index(r.Others, next) + 1
-	for left := len(r.Others) + 1; left > 0; left-- {
-		ttlAtNext := endTTL + max(left-places, 0)
-		pass := t.setTTL(ttlAtNext+1).Dup(next, r.Link).Then(t.countPassed...)
-		out = append(out, t.ttl(expr.CmpOpGte, endTTL+left).Then(pass...))
+	firstTTL := t.endTTL + len(r.Others) + 1
+	return []nft.Rule{
+		holding,
+		t.ttl(expr.CmpOpGt, firstTTL).Then(t.setTTL(firstTTL)...),
+		t.copyTo(r.Carriers[0], r).Then(t.countPassed...),
 	}
-	return out
 }
 
-// addRanges adds a set of ranges, and returns the match for the packets to them.
-func (t rules) addRanges(name string, ranges [][2]netip.Addr) nft.Rule {
+// copyTo sends a copy to another node of a ring. Its TTL is lower by one.
+func (t rules) copyTo(node netip.Addr, r Ring) nft.Rule {
+	if t.usesTee {
+		return all.Tee(node, r.LinkName)
+	}
+	return all.Dup(node)
+}
+
+// addRanges adds a set of ranges.
+func (t rules) addRanges(name string, ranges [][2]netip.Addr) *nftables.Set {
 	var elements []nftables.SetElement
 	for _, r := range ranges {
 		elements = append(elements, nftables.SetElement{Key: r[0].AsSlice()})
@@ -145,15 +220,16 @@ func (t rules) addRanges(name string, ranges [][2]netip.Addr) nft.Rule {
 			elements = append(elements, nftables.SetElement{Key: end.AsSlice(), IntervalEnd: true})
 		}
 	}
-	key := nftables.TypeIP6Addr
-	if t.family == nft.IPv4 {
-		key = nftables.TypeIPAddr
-	}
-	set := t.Set(&nftables.Set{Name: name, KeyType: key, Interval: true}, elements...)
-	return nft.Rule{
-		&expr.Payload{DestRegister: 1, Base: expr.PayloadBaseNetworkHeader, Offset: t.family.Destination, Len: key.Bytes},
-		&expr.Lookup{SourceRegister: 1, SetName: set.Name, SetID: set.ID},
-	}
+	return t.Set(&nftables.Set{Name: name, KeyType: t.family.AddressType(), Interval: true}, elements...)
+}
+
+// addressIn matches the packets whose address at an offset of the IP header is in a set.
+func (t rules) addressIn(offset uint32, set *nftables.Set) nft.Rule {
+	return nft.Rule{t.loadAddress(offset), &expr.Lookup{SourceRegister: 1, SetName: set.Name, SetID: set.ID}}
+}
+
+func (t rules) loadAddress(offset uint32) expr.Any {
+	return &expr.Payload{DestRegister: 1, Base: expr.PayloadBaseNetworkHeader, Offset: offset, Len: t.family.AddressType().Bytes}
 }
 
 func (t rules) ttl(op expr.CmpOp, value int) nft.Rule {
@@ -178,3 +254,5 @@ func (t rules) setTTL(value int) nft.Rule {
 func perSecond(rate uint64, burst uint32, over bool) expr.Any {
 	return &expr.Limit{Type: expr.LimitTypePkts, Rate: rate, Unit: expr.LimitTimeSecond, Burst: burst, Over: over}
 }
+
+func withinLimit() expr.Any { return perSecond(maxInvalid, maxInvalid, false) }

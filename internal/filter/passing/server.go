@@ -2,12 +2,15 @@ package passing
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/herald-lb/herald/internal/filter/wire"
 	"github.com/herald-lb/herald/internal/net/nft"
@@ -36,10 +39,8 @@ func Serve(ctx context.Context, socket string, role Role) error {
 			_ = answers.Encode(result) // the next read fails, too
 		}
 	})
-	if role.endsWithProcess {
-		for _, f := range families {
-			err = errors.Join(err, f.remove())
-		}
+	for _, f := range families {
+		err = errors.Join(err, f.stop())
 	}
 	return err
 }
@@ -52,9 +53,13 @@ type family struct {
 	table *nft.Table
 	// isClean means that no table of an earlier process is left.
 	isClean bool
-	// rings are those in the table.
-	rings  []Ring
-	prober prober
+	// content is that of the table.
+	content
+	// usesTee means that the kernel has refused dup.
+	usesTee  bool
+	prober   prober
+	nudger   nudger
+	handover handover
 	// counted is the part of the counters that the speaker knows since countedAt.
 	counted   Counts
 	countedAt time.Time
@@ -72,33 +77,47 @@ func (f *family) apply(s State, result *Result) error {
 	if f.refusal != nil && time.Since(f.refusedAt) < retryPause {
 		return f.refusal
 	}
-	isCurrent := false
-	if f.table != nil {
-		answered, err := f.prober.answers(f.table)
-		result.Answered = append(result.Answered, answered...)
-		isCurrent = err == nil && slices.EqualFunc(f.rings, rings, Ring.equal)
-		if isCurrent || s.Hold { // a transaction may have to wait for one of kube-proxy
-			isCurrent = f.table.SetFlags(true, s.Hold) == nil && isCurrent
-		}
-		if !isCurrent || time.Since(f.countedAt) >= countPause {
-			f.count(&result.Counts)
-		}
-	}
-	if !isCurrent {
-		if err := f.install(rings, s); err != nil {
+	wanted := content{rings: rings, drained: s.Drained}
+	if !f.renew(wanted, s.Hold, result) {
+		if err := f.install(wanted, s); err != nil {
 			_ = f.remove() // the former rules may lead to nodes that are gone
 			f.refusal = fmt.Errorf("install the nftables table (this needs NET_ADMIN, and Linux 5.9 with "+
-				"nft_dup, nft_fib, nft_reject, nft_limit and nft_ct): %w", err)
+				"nft_dup or xt_TEE, nft_fib, nft_reject, nft_limit and nft_ct): %w", err)
 			f.refusedAt = time.Now()
 			return f.refusal
 		}
 	}
-	f.prober.send(rings)
+	f.prober.send(rings, s.Unprobed)
+	result.Firewalled = cmp.Or(result.Firewalled, f.prober.firstFirewalled())
+	if !s.Hold { // the ACKs would get no reset
+		f.nudger.work(f.table, s.Nudge, f.role.tag)
+	}
+	if s.Drained {
+		// Segments pass even if connection tracking cannot be read. The filter's other job reports that.
+		_ = f.handOverIfDue()
+	}
 	return nil
 }
 
+// renew reads the table and sets its flags. It reports whether the table has the wanted content.
+func (f *family) renew(wanted content, hold bool, result *Result) (isCurrent bool) {
+	if f.table == nil {
+		return false
+	}
+	answered, err := f.prober.answers(f.table)
+	result.Answered = append(result.Answered, answered...)
+	isCurrent = err == nil && f.equal(wanted)
+	if isCurrent || hold { // a transaction may have to wait for one of kube-proxy
+		isCurrent = f.table.SetFlags(true, hold) == nil && isCurrent
+	}
+	if !isCurrent || time.Since(f.countedAt) >= countPause {
+		f.count(&result.Counts)
+	}
+	return isCurrent
+}
+
 // install replaces the table without a moment in which no rule applies.
-func (f *family) install(rings []Ring, s State) (err error) {
+func (f *family) install(wanted content, s State) (err error) {
 	if f.table == nil {
 		on := nft.Flag{Name: "on", Lifetime: s.Lifetime}
 		hold := nft.Flag{Name: "hold", Lifetime: nft.Lifetime}
@@ -106,16 +125,40 @@ func (f *family) install(rings []Ring, s State) (err error) {
 		if err != nil {
 			return err
 		}
-		f.prober = newProber(f.role.probeSources[f.Family])
+		f.prober = newProber(f.Family, f.role)
 	}
-	f.rings = rings
+	f.content = wanted
 	f.counted = Counts{}
-	fill := func(b *nft.Builder) { addRules(b, f.Family, f.role.priority, rings, &f.prober) }
-	return replace(f.table, fill, true, s.Hold)
+	f.handover = handover{} // the heirs may be others now
+
+	notes, _ := f.table.Elements(noteSet) // also those of an earlier process, if there was one
+	fill := func(b *nft.Builder) {
+		rules{Builder: b, Role: f.role, family: f.Family, usesTee: f.usesTee}.fill(wanted, &f.prober)
+	}
+	err = replace(f.table, fill, true, s.Hold)
+	if errors.Is(err, unix.ENOENT) && !f.usesTee { // the kernel does not say what it lacks
+		f.usesTee = true
+		err = replace(f.table, fill, true, s.Hold)
+	}
+	if err == nil {
+		_ = f.table.Restore(noteSet, notes) // new notes may have filled the set meanwhile
+	}
+	return err
 }
 
-// replace is a variable so that a test can imitate a kernel without dup.
+// replace is a variable so that a test can imitate a kernel that lacks a module.
 var replace = (*nft.Table).Replace
+
+// stop runs when the process ends. The node may be shutting down.
+func (f *family) stop() error {
+	switch {
+	case f.role.endsWithProcess:
+		return f.remove()
+	case f.table == nil:
+		return nil
+	}
+	return f.handOver()
+}
 
 func (f *family) remove() (err error) {
 	switch {

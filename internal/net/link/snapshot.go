@@ -33,6 +33,7 @@ func snapshot(links []netlink.Link, addrs []netlink.Addr, exclude []*regexp.Rege
 		if master := byIndex[a.MasterIndex]; master != nil {
 			value.BondPort = master.Type() == "bond" || master.Type() == "team"
 		}
+		value.Bridge = l.Type() == "bridge"
 		value.VRF = cmp.Or(vrfName(l), vrfName(byIndex[a.MasterIndex]))
 		u := usabilityOf(facts{
 			LinkAttrs: *a,

@@ -111,7 +111,7 @@ func TestSnapshot(t *testing.T) {
 	}
 	want := []lb.Link{
 		{Name: "blue", Index: 5, MAC: testMAC, VRF: "blue", UnusableReason: "ARP is disabled (NOARP)"},
-		{Name: "br0", Index: 3, MAC: testMAC, ARP: true}, // its link-local addresses are not usable
+		{Name: "br0", Index: 3, MAC: testMAC, ARP: true, Bridge: true}, // its link-local addresses are not usable
 		{Name: "elsewhere", Index: 6, MAC: testMAC, UnusableReason: "port of another link"},
 		{
 			Name: "eth0", Index: 2, MAC: testMAC, ARP: true, NDP: true, Preferred: prefixes("192.0.2.1/24", "192.0.2.9/24", "2001:db8::1/64", "2001:db8::9/64", "2001:db8:1::1/64"),

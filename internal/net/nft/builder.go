@@ -20,9 +20,10 @@ const (
 	EarlyPriority   = -190
 	TrackedPriority = -150
 	natPriority     = -110
-	lateNATPriority = -90
-	FilterPriority  = -10
-	LastPriority    = 110
+	// AfterNATPriority is after kube-proxy has translated the destination.
+	AfterNATPriority = -90
+	FilterPriority   = -10
+	LastPriority     = 110
 )
 
 // Builder fills a table.
@@ -53,7 +54,7 @@ func (b *Builder) NAT(name string, hook *nftables.ChainHook, rules ...Rule) {
 func (b *Builder) Untranslated(name string, rules ...Rule) {
 	b.addChain(&nftables.Chain{
 		Name: name, Type: nftables.ChainTypeNAT, Hooknum: nftables.ChainHookPrerouting,
-		Priority: nftables.ChainPriorityRef(lateNATPriority),
+		Priority: nftables.ChainPriorityRef(AfterNATPriority),
 	}, rules)
 }
 
@@ -77,14 +78,16 @@ func (b *Builder) addChain(chain *nftables.Chain, rules []Rule) {
 	}
 }
 
+// elementsPerMessage keeps the list in a netlink message below 64 KiB.
+const elementsPerMessage = 500
+
 // Set adds a set with its elements.
 func (b *Builder) Set(set *nftables.Set, elements ...nftables.SetElement) *nftables.Set {
-	const perMessage = 1000 // the list in a message holds at most 64 KiB
 	b.sets++
 	set.Table = b.table
 	set.ID = b.sets
 	b.err = errors.Join(b.err, b.conn.AddSet(set, nil))
-	for some := range slices.Chunk(elements, perMessage) {
+	for some := range slices.Chunk(elements, elementsPerMessage) {
 		b.err = errors.Join(b.err, b.conn.SetAddElements(set, some))
 	}
 	return set

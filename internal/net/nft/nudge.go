@@ -46,7 +46,12 @@ func openRaw(f Family) (int, error) {
 // The addresses must be those of the replies in connection tracking. Otherwise, a table has to
 // exempt the nudge from tracking with [Rule.Own], or it would get another port.
 func Nudge(client, server netip.AddrPort, flags byte) error {
-	s := Segment{From: server, To: client, Seq: rand.Uint32(), Ack: rand.Uint32(), Flags: flags, TTL: 64}
+	return TaggedNudge(client, server, flags, 0)
+}
+
+// TaggedNudge is like [Nudge], for [Rule.Tagged].
+func TaggedNudge(client, server netip.AddrPort, flags byte, tag Tag) error {
+	s := Segment{From: server, To: client, Seq: rand.Uint32(), Ack: rand.Uint32(), Flags: flags, TTL: 64, Tag: tag}
 	return s.Send(client.Addr(), 0)
 }
 
@@ -55,10 +60,18 @@ type Segment struct {
 	From, To   netip.AddrPort
 	Seq, Ack   uint32
 	Flags, TTL byte
+	Tag        Tag
 }
 
+// Tag lets a table tell its own segments from those of other tables. It does not leave the node.
+type Tag byte
+
+// priority leaves the low four bits alone: see ownPriority.
+func (t Tag) priority() uint32 { return ownPriority | uint32(t)<<4 }
+
 // Send sends a segment as if it were for the address "via", on the link with this index. With 0,
-// the routes choose the link. [Rule.Own] matches the segment.
+// the routes choose the link. [Rule.Tagged] matches the segment. The error is EPERM if a rule of
+// this node has dropped it.
 //
 // Send does not block. Each segment has its own socket, because a packet that waits for ARP counts
 // against its socket's buffer. Machines that have left the network would fill a shared one.
@@ -68,7 +81,7 @@ func (s Segment) Send(via netip.Addr, link int) error {
 		return err
 	}
 	defer func() { _ = unix.Close(socket) }()
-	if err := unix.SetsockoptInt(socket, unix.SOL_SOCKET, unix.SO_PRIORITY, ownPriority); err != nil {
+	if err := unix.SetsockoptInt(socket, unix.SOL_SOCKET, unix.SO_PRIORITY, int(s.Tag.priority())); err != nil {
 		return fmt.Errorf("set the priority of a raw socket: %w", err)
 	}
 	if link != 0 {

@@ -2,11 +2,13 @@ package nft
 
 import (
 	"encoding/binary"
+	"net"
 	"net/netip"
 	"time"
 
 	"github.com/google/nftables"
 	"github.com/google/nftables/expr"
+	"github.com/google/nftables/xt"
 	"golang.org/x/sys/unix"
 )
 
@@ -27,12 +29,23 @@ func (r Rule) Drop() Rule { return r.Then(&expr.Verdict{Kind: expr.VerdictDrop})
 // Accept ends the chain and its callers. Other chains still see the packets.
 func (r Rule) Accept() Rule { return r.Then(&expr.Verdict{Kind: expr.VerdictAccept}) }
 
-// Dup sends a copy of each packet to a neighbor on the link with this index. In the hook
-// prerouting, it lowers the TTL of the copy by one.
-func (r Rule) Dup(to netip.Addr, link int) Rule {
+// Dup sends a copy of each packet to a neighbor on the link on which the packet has arrived. In the
+// hook prerouting, it lowers the TTL of the copy by one. The rule names no link, so nft(8) can load
+// it before the link exists.
+func (r Rule) Dup(to netip.Addr) Rule {
 	return r.Then(&expr.Immediate{Register: 1, Data: to.AsSlice()},
-		&expr.Immediate{Register: 2, Data: binary.NativeEndian.AppendUint32(nil, uint32(link))},
+		&expr.Meta{Key: expr.MetaKeyIIF, Register: 2},
 		&expr.Dup{RegAddr: 1, RegDev: 2, IsRegDevSet: true})
+}
+
+// Tee is like Dup, with the target TEE of iptables. Some kernels have only that.
+func (r Rule) Tee(to netip.Addr, link string) Rule {
+	// struct xt_tee_tginfo has an address, the name of a link, and a pointer for the kernel.
+	const addressSize, pointerSize = 16, 8
+	info := make(xt.Unknown, addressSize+unix.IFNAMSIZ+pointerSize)
+	copy(info, to.AsSlice())
+	copy(info[addressSize:], link)
+	return r.Then(&expr.Target{Name: "TEE", Rev: 1, Info: &info})
 }
 
 // Update adds the value in register 1 to a set for some time.
@@ -58,14 +71,53 @@ func (r Rule) Address(offset uint32, want netip.Addr) Rule {
 	return r.Then(load, &expr.Cmp{Register: 1, Data: want.AsSlice()})
 }
 
-// From matches the packets that have arrived on the link with this index.
-func (r Rule) From(link int) Rule {
-	return r.Then(&expr.Meta{Key: expr.MetaKeyIIF, Register: 1}, &expr.Cmp{Register: 1, Data: binary.NativeEndian.AppendUint32(nil, uint32(link))})
+// Prefix is like Address, for a network whose length is a multiple of 8.
+func (r Rule) Prefix(offset uint32, want netip.Prefix) Rule {
+	leading := want.Addr().AsSlice()[:want.Bits()/8]
+	load := &expr.Payload{
+		DestRegister: 1, Base: expr.PayloadBaseNetworkHeader, Offset: offset, Len: uint32(len(leading)),
+	}
+	return r.Then(load, &expr.Cmp{Register: 1, Data: leading})
+}
+
+// SetAddress writes an address at an offset of the IP header. It corrects the checksum of IPv4, but
+// not that of TCP or UDP: package nftables cannot ask for that with IPv6.
+func (r Rule) SetAddress(offset uint32, a netip.Addr) Rule {
+	write := &expr.Payload{
+		OperationType: expr.PayloadWrite, SourceRegister: 1,
+		Base: expr.PayloadBaseNetworkHeader, Offset: offset, Len: uint32(a.BitLen() / 8),
+	}
+	if a.Is4() {
+		const headerChecksum = 10
+		write.CsumType = expr.CsumTypeInet
+		write.CsumOffset = headerChecksum
+	}
+	return r.Then(&expr.Immediate{Register: 1, Data: a.AsSlice()}, write)
+}
+
+// From matches the packets that have arrived on a link. With an index in place of the name, nft(8)
+// would refuse a saved ruleset as long as the link does not exist, as at boot.
+func (r Rule) From(link string) Rule {
+	name := make([]byte, unix.IFNAMSIZ)
+	copy(name, link)
+	return r.Then(&expr.Meta{Key: expr.MetaKeyIIFNAME, Register: 1}, &expr.Cmp{Register: 1, Data: name})
+}
+
+// DestinationMAC compares the destination of the Ethernet frame.
+func (r Rule) DestinationMAC(op expr.CmpOp, mac net.HardwareAddr) Rule {
+	ethernet := binary.NativeEndian.AppendUint16(nil, unix.ARPHRD_ETHER)
+	return r.Then(&expr.Meta{Key: expr.MetaKeyIIFTYPE, Register: 1}, &expr.Cmp{Register: 1, Data: ethernet},
+		&expr.Payload{DestRegister: 1, Base: expr.PayloadBaseLLHeader, Len: uint32(len(mac))},
+		&expr.Cmp{Op: op, Register: 1, Data: mac})
 }
 
 // Own matches the packets of sockets that [Privileged] has prepared.
-func (r Rule) Own() Rule {
-	return r.Then(&expr.Meta{Key: expr.MetaKeyPRIORITY, Register: 1}, &expr.Cmp{Register: 1, Data: binary.NativeEndian.AppendUint32(nil, ownPriority)})
+func (r Rule) Own() Rule { return r.Tagged(0) }
+
+// Tagged matches the segments of this process that have a [Tag].
+func (r Rule) Tagged(tag Tag) Rule {
+	priority := binary.NativeEndian.AppendUint32(nil, tag.priority())
+	return r.Then(&expr.Meta{Key: expr.MetaKeyPRIORITY, Register: 1}, &expr.Cmp{Register: 1, Data: priority})
 }
 
 // While matches as long as a flag is set.

@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 	"syscall"
 	"time"
 
@@ -57,6 +58,14 @@ func FamilyOf(a netip.Addr) Family {
 		return IPv4
 	}
 	return IPv6
+}
+
+// AddressType returns the type of the family's addresses in a set.
+func (f Family) AddressType() nftables.SetDatatype {
+	if f == IPv4 {
+		return nftables.TypeIPAddr
+	}
+	return nftables.TypeIP6Addr
 }
 
 // Table is a table for the packets of one IP family. SetFlags may run beside the other methods.
@@ -188,7 +197,16 @@ func (t *Table) Replace(fill func(*Builder), flags ...bool) error {
 	if b.err != nil {
 		return b.err
 	}
-	return c.Flush()
+	return firstOf(c.Flush())
+}
+
+// firstOf returns the first of several joined errors. The kernel refuses each rule by itself.
+func firstOf(err error) error {
+	var joined interface{ Unwrap() []error }
+	for errors.As(err, &joined) {
+		err = joined.Unwrap()[0]
+	}
+	return err
 }
 
 // maxTransaction is the size of the buffers that have to take a whole transaction, and its echo.
@@ -216,6 +234,24 @@ func (t *Table) beginWithDeletion() (*nftables.Conn, error) {
 // Elements returns the elements of a set.
 func (t *Table) Elements(set string) ([]nftables.SetElement, error) {
 	return t.reader.GetSetElements(&nftables.Set{Table: t.table, Name: set})
+}
+
+// Restore adds elements from [Table.Elements] to a set, for the time that they have left.
+func (t *Table) Restore(set string, elements []nftables.SetElement) error {
+	target := &nftables.Set{Table: t.table, Name: set, HasTimeout: true}
+	for some := range slices.Chunk(elements, elementsPerMessage) {
+		for i, e := range some {
+			// A timeout of 0 would mean "for ever".
+			some[i] = nftables.SetElement{Key: e.Key, Timeout: max(e.Expires, time.Second)}
+		}
+		if err := t.reader.SetAddElements(target, some); err != nil {
+			return err
+		}
+		if err := t.reader.Flush(); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Increase returns by how much a counter from [Builder.Count] exceeds *counted, and updates that.

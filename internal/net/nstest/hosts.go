@@ -112,3 +112,13 @@ func run(t *testing.T, command string) string {
 	}
 	return string(out)
 }
+
+// LoadAtBoot requires that nft loads a saved ruleset in a namespace without links, as at boot.
+func LoadAtBoot(t *testing.T, ruleset string) {
+	t.Helper()
+	load := exec.CommandContext(t.Context(), "unshare", "--net", "nft", "--file", "-")
+	load.Stdin = strings.NewReader(ruleset)
+	if output, err := load.CombinedOutput(); err != nil {
+		t.Errorf("the saved ruleset does not load: %v\n%s", err, output)
+	}
+}

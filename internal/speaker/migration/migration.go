@@ -38,6 +38,7 @@ import (
 	"github.com/herald-lb/herald/internal/net/link"
 	"github.com/herald-lb/herald/internal/plan"
 	"github.com/herald-lb/herald/internal/process/wake"
+	"github.com/herald-lb/herald/internal/secondchance"
 	"github.com/herald-lb/herald/internal/speaker/nodecheck"
 	"github.com/herald-lb/herald/internal/speaker/passing"
 )
@@ -134,7 +135,7 @@ func (r *Ring) update(ctx context.Context) error {
 	defer r.mu.Unlock()
 	r.view = viewOf(r.node, members, links)
 	r.otherProxy = otherProxy
-	r.Loop.SetConfig(c)
+	r.Loop.SetConfig(secondchance.Config{Config: c, Self: r.node, Links: links}, false)
 	if err := checkMembers(c, members); err != nil {
 		return err
 	}
@@ -189,7 +190,7 @@ func isSpeaker(labels map[string]string) bool {
 func viewOf(self lb.NodeName, nodes []lb.Node, links []lb.Link) liveness.View {
 	v := liveness.View{Gossips: true}
 	for _, l := range links {
-		v.Links = append(v.Links, liveness.OwnLink{Index: l.Index, Networks: plan.Networks([]lb.Link{l})})
+		v.Links = append(v.Links, liveness.OwnLink{Link: l, Networks: plan.Networks([]lb.Link{l})})
 	}
 	own := plan.Networks(links)
 	for _, node := range nodes {

@@ -59,12 +59,11 @@ type Loop struct {
 	Dependencies
 	logger   log.Logger
 	settings Settings
-	// groups is nil before the first configuration.
-	groups  atomic.Pointer[[]secondchance.Group]
+	// wish is nil before the first configuration.
+	wish    atomic.Pointer[wish]
 	changed wake.Signal
-	// ready is closed by markReady.
-	ready     chan struct{}
-	markReady func()
+	// firstRules is open when the first wish applies.
+	firstRules *gate
 
 	started time.Time
 	planner secondchance.Planner
@@ -81,32 +80,14 @@ type Loop struct {
 
 // New returns a Loop.
 func New(l log.Logger, s Settings, d Dependencies) *Loop {
-	ready := make(chan struct{})
 	loop := &Loop{
-		Dependencies: d, logger: l, settings: s, changed: wake.New(),
-		ready: ready, markReady: sync.OnceFunc(func() { close(ready) }),
+		Dependencies: d, logger: l, settings: s, changed: wake.New(), firstRules: newGate(),
 		started: time.Now(), planner: secondchance.Planner{Wait: s.Wait},
 	}
 	if !s.Enabled {
-		loop.markReady()
+		loop.firstRules.open()
 	}
 	return loop
-}
-
-// Ready is closed when the filter has its first rules, or will get none. A route that comes sooner
-// makes the router send this node the connections of others, which it would reset.
-func (l *Loop) Ready() <-chan struct{} { return l.ready }
-
-// SetConfig sets the pools and advertisements. It does not block.
-func (l *Loop) SetConfig(c lb.Config) {
-	groups := secondchance.Groups(c, l.settings.Node)
-	before := l.groups.Swap(&groups)
-	if before == nil {
-		time.AfterFunc(maxStartTime, l.markReady)
-	}
-	if before == nil || !reflect.DeepEqual(*before, groups) {
-		l.changed.Notify()
-	}
 }
 
 // Metrics returns the metrics of the second chance.
@@ -120,8 +101,6 @@ const (
 	// soon is the pause while the speaker or the filter starts, and after news, so that a node that
 	// is back gets segments at once.
 	soon = 250 * time.Millisecond
-	// maxStartTime limits the wait for the filter and the other speakers, from the first configuration.
-	maxStartTime = 3 * time.Second
 	// extraLifetime lets the rules outlast the restart time, after which the clients move.
 	extraLifetime = 30 * time.Second
 )
@@ -149,7 +128,8 @@ func (l *Loop) Start(ctx context.Context) error {
 
 // step fetches the answers to the last probes, decides, and returns the pause until the next step.
 func (l *Loop) step(ctx context.Context) time.Duration {
-	facts, status := l.facts()
+	w := l.wish.Load()
+	facts, status := l.facts(w)
 	if status.State == "" { // the rules of the previous speaker are better than none
 		return soon
 	}
@@ -161,10 +141,9 @@ func (l *Loop) step(ctx context.Context) time.Duration {
 	facts.Answered = l.answered
 	l.answered = nil
 	decision := l.planner.Update(l.Liveness.Now(), facts)
-	state := passing.State{Hold: decision.Hold, Lifetime: l.settings.RestartTime + extraLifetime}
-	for _, r := range decision.Rings {
-		state.Rings = append(state.Rings, passing.Ring(r))
-	}
+	state := l.stateOf(decision, w)
+	// Rare probes can wait for the next step. With a request of their own, all hops would get two.
+	l.state.Unprobed = state.Unprobed
 	if err == nil && !reflect.DeepEqual(state, l.state) {
 		result, err = l.apply(ctx, state)
 	}
@@ -176,7 +155,10 @@ func (l *Loop) step(ctx context.Context) time.Duration {
 	if filterMayStart || ctx.Err() != nil {
 		return soon
 	}
-	l.markReady()
+	if w != nil {
+		w.applied.open()
+	}
+	l.firstRules.open()
 	l.report(status, decision, result, err)
 	if err != nil {
 		return secondchance.RestPause
@@ -184,9 +166,22 @@ func (l *Loop) step(ctx context.Context) time.Duration {
 	return decision.Pause
 }
 
+func (l *Loop) stateOf(d secondchance.Decision, w *wish) passing.State {
+	s := passing.State{
+		Hold: d.Hold, Nudge: d.Nudge, Drained: w != nil && w.drained, Unprobed: d.Unprobed,
+		Lifetime: l.settings.RestartTime + extraLifetime,
+	}
+	for _, r := range d.Rings {
+		s.Rings = append(s.Rings, passing.Ring{
+			Link: r.Link.Index, LinkName: r.Link.Name, BridgeMAC: r.Link.BridgeMAC,
+			Ranges: r.Ranges, Self: r.Self, Others: r.Others, Carriers: r.Carriers,
+		})
+	}
+	return s
+}
+
 // facts returns no groups if this node must not take part. The state is empty while the speaker starts.
-func (l *Loop) facts() (f secondchance.Facts, status lb.SecondChance) {
-	groups := l.groups.Load()
+func (l *Loop) facts(w *wish) (f secondchance.Facts, status lb.SecondChance) {
 	otherProxy := l.OtherProxy()
 	l.Liveness.InspectNodes(func(v *liveness.View) {
 		switch {
@@ -194,12 +189,12 @@ func (l *Loop) facts() (f secondchance.Facts, status lb.SecondChance) {
 			status.State = lb.SecondChanceOff
 		case !v.Gossips:
 			status.State = lb.SecondChanceNoGossip
-		case groups == nil || !v.Started:
+		case w == nil || !v.Started:
 		case otherProxy != "":
 			status = lb.SecondChance{State: lb.FilterNoEffect, Message: otherProxy}
 		default:
 			status.State = lb.FilterWorking
-			f = factsOf(v, *groups)
+			f = factsOf(v, w.groups)
 		}
 	})
 	f.Fitness = l.Liveness.Grades().Nodes
@@ -210,14 +205,22 @@ func factsOf(v *liveness.View, groups []secondchance.Group) secondchance.Facts {
 	f := secondchance.Facts{Self: v.Self.Name, Groups: groups}
 	f.Nodes = make(map[lb.NodeName]secondchance.Node, len(v.Others)+1)
 	for n := range v.All {
-		node := secondchance.Node{Gossip: n.Addr.Addr(), Networks: n.Networks, ShutDown: n.ShutDown}
+		node := secondchance.Node{
+			Gossip: n.Addr.Addr(), Incarnation: n.Incarnation, Networks: n.Networks, ShutDown: n.ShutDown,
+		}
 		if n.PathFailed { // without a speaker, the rules of a node go on
 			node.FailedSince = n.FailedSince
 		}
 		f.Nodes[n.Name] = node
 	}
-	for _, link := range v.Links {
-		f.Links = append(f.Links, secondchance.Link(link))
+	for _, own := range v.Links {
+		link := secondchance.Link{
+			Index: own.Index, Name: own.Name, Networks: own.Networks, Down: own.Down, Silent: own.Silent,
+		}
+		if own.Bridge {
+			link.BridgeMAC = own.MAC
+		}
+		f.Links = append(f.Links, link)
 	}
 	return f
 }
@@ -249,12 +252,15 @@ func (l *Loop) report(status lb.SecondChance, d secondchance.Decision, result pa
 	default:
 		status.Hops = d.Hops
 		status.OmittedPools = d.OmittedPools
+		if result.Firewalled.IsValid() {
+			status.Message = "its own firewall drops segments to " + result.Firewalled.String()
+		}
 	}
 	l.mu.Lock()
 	l.metrics.Proven, l.metrics.Waiting, l.metrics.Skipped = d.Proven, d.Waiting, d.Skipped
 	l.mu.Unlock()
 
-	if status.State == l.status.State {
+	if status.State == l.status.State && status.State != lb.FilterWorking {
 		status.Message = l.status.Message // it can differ each time, for example by a port
 	}
 	if reflect.DeepEqual(status, l.status) {

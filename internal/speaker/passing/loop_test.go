@@ -48,11 +48,20 @@ func node(name lb.NodeName, address string) *liveness.Node {
 	}
 }
 
+// selecting returns a configuration with a pool that these nodes advertise.
+func selecting(nodes ...lb.NodeName) secondchance.Config {
+	address := netip.MustParseAddr("10.0.0.200")
+	return secondchance.Config{Self: "a", Config: lb.Config{
+		Pools:            []lb.Pool{{Name: "lan", Ranges: []lb.Range{{First: address, Last: address}}}},
+		L2Advertisements: []lb.L2Advertisement{{Pools: []lb.PoolName{"lan"}, Nodes: nodes}},
+	}}
+}
+
 func inWorld(t *testing.T, prepare func(*world, *Settings), test func(*world)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{t: t, zero: time.Now().Add(-time.Hour), changed: wake.New()}
 		w.view = liveness.View{Self: node("a", "10.0.0.1/24"), Others: []*liveness.Node{node("b", "10.0.0.2/24")}, Gossips: true, Started: true}
-		w.view.Links = []liveness.OwnLink{{Index: 2, Networks: w.view.Self.Networks}}
+		w.view.Links = []liveness.OwnLink{{Link: lb.Link{Index: 2}, Networks: w.view.Self.Networks}}
 		s := Settings{Node: "a", Enabled: true, Socket: filepath.Join(t.TempDir(), "s"), Wait: 5 * time.Second, RestartTime: 30 * time.Second}
 		if prepare != nil {
 			prepare(w, &s)
@@ -65,11 +74,7 @@ func inWorld(t *testing.T, prepare func(*world, *Settings), test func(*world)) {
 			},
 			Report: func(s lb.SecondChance) { w.with(func() { w.reports = append(w.reports, s) }) },
 		})
-		address := netip.MustParseAddr("10.0.0.200")
-		w.loop.SetConfig(lb.Config{
-			Pools:            []lb.Pool{{Name: "lan", Ranges: []lb.Range{{First: address, Last: address}}}},
-			L2Advertisements: []lb.L2Advertisement{{Pools: []lb.PoolName{"lan"}, Nodes: []lb.NodeName{"a", "b"}}},
-		})
+		w.loop.SetConfig(selecting("a", "b"), false)
 		go func() { _ = w.loop.Start(t.Context()) }()
 		began := time.Now()
 		<-w.loop.Ready()
@@ -221,4 +226,37 @@ func TestTheReportSaysWhyANodeTakesNoPart(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestTheRoutesOfANewlySelectedNodeWaitForItsRules(t *testing.T) {
+	inWorld(t, nil, func(w *world) {
+		w.loop.SetConfig(selecting("b"), false)
+		w.pass(time.Minute)
+		w.with(func() { // the filter cannot answer meanwhile
+			w.loop.SetConfig(selecting("a", "b"), false)
+			select {
+			case <-w.loop.Applied():
+				t.Error("the routes may leave before the rules apply")
+			default:
+			}
+		})
+		began := time.Now()
+		<-w.loop.Applied()
+		w.expect("when the routes leave", true, 0)
+		if waited := time.Since(began); waited > 0 {
+			t.Errorf("the routes have waited for %s", waited)
+		}
+	})
+}
+
+func TestADrainReachesTheFilterAtOnce(t *testing.T) {
+	inWorld(t, nil, func(w *world) {
+		w.loop.SetConfig(selecting("a", "b"), true)
+		w.pass(0)
+		w.with(func() {
+			if last := w.requests[len(w.requests)-1]; !last.Drained {
+				t.Errorf("the filter has %+v", last)
+			}
+		})
+	})
 }

@@ -43,3 +43,10 @@ func (in *Inputs) updateDrain(view plan.View) bool {
 	}
 	return draining
 }
+
+// isDrained reports whether the operator has prepared this node for a reboot, in either way.
+func isDrained(view plan.View) bool {
+	return slices.ContainsFunc(view.Nodes, func(n lb.Node) bool {
+		return n.Name == view.Node && (n.Cordoned || view.Excludes(n))
+	})
+}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/l2/driver"
 	"github.com/herald-lb/herald/internal/l2/ownership"
+	"github.com/herald-lb/herald/internal/secondchance"
 	"github.com/herald-lb/herald/internal/speaker/echo"
 	"github.com/herald-lb/herald/internal/speaker/nodecheck"
 	"github.com/herald-lb/herald/internal/speaker/passing"
@@ -26,7 +27,8 @@ import (
 // Loop reads what has changed in Kubernetes, and decides about BGP. In each round, [Inputs] and
 // [services] read, [decisions] decides, and the reporter reports in the background. Layer 2 gets
 // the same changes, and decides in its own goroutine: see [ownership.Machine]. The goroutine of
-// Start never waits for the API server, the network or the kernel, except before its first routes.
+// Start never waits for the API server, the network or the kernel, except before its first routes
+// for a pool.
 type Loop struct {
 	logger    log.Logger
 	inputs    *Inputs
@@ -162,9 +164,9 @@ func (l *Loop) round(ctx context.Context) (err error) {
 		return err
 	}
 	if len(l.decisions.planner.Peers()) > 0 {
-		select { // only a speaker that starts waits here, for a moment
+		select { // a speaker waits here for a moment, when it starts or gets another pool
 		case <-ctx.Done():
-		case <-l.passing.Ready():
+		case <-l.passing.Applied():
 		}
 	}
 	verdicts := l.decisions.decide(services)
@@ -203,7 +205,8 @@ func (l *Loop) readView(ctx context.Context, events []ownership.Event) ([]owners
 	l.sessions.SetNodes(view.Nodes)
 	l.decisions.setView(view)
 	l.echo.SetNodes(view.Nodes)
-	l.passing.SetConfig(view.Config)
+	rings := secondchance.Config{Config: view.Config, Self: view.Node, Links: view.Links, Orphans: l.services.orphans(&view)}
+	l.passing.SetConfig(rings, isDrained(view))
 	tolerance := l.tolerance.Update(view.Nodes, view.Links)
 	return append(events, ownership.Cluster{View: view, Tolerance: tolerance}), nil
 }

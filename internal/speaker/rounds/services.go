@@ -2,8 +2,11 @@ package rounds
 
 import (
 	"maps"
+	"net/netip"
 	"slices"
 
+	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/plan"
 	"github.com/herald-lb/herald/internal/speaker/nodecheck"
 	"github.com/herald-lb/herald/internal/speaker/servicestore"
 )
@@ -55,4 +58,26 @@ func (s *services) pools() []string {
 		}
 	}
 	return slices.Sorted(maps.Keys(pools))
+}
+
+// orphans returns the addresses that are in no pool, by the pool that their Service records.
+func (s *services) orphans(view *plan.View) map[lb.PoolName][]netip.Addr {
+	pools := make(map[lb.PoolName]lb.Pool, len(view.Config.Pools))
+	for _, pool := range view.Config.Pools {
+		pools[pool.Name] = pool
+	}
+	out := map[lb.PoolName][]netip.Addr{}
+	for _, svc := range s.known {
+		for _, a := range svc.Service.Addresses {
+			name := svc.Service.RecordedPool(a)
+			pool := pools[name]
+			// Most addresses are in their recorded pool, which saves the search through all pools.
+			isInPool := slices.ContainsFunc(pool.Ranges, func(r lb.Range) bool { return r.Contains(a) })
+			isOfNode := pool.Nodes != nil
+			if name != "" && !isInPool && !isOfNode && view.PoolOf(svc.Service, a) == name {
+				out[name] = append(out[name], a)
+			}
+		}
+	}
+	return out
 }

@@ -1,4 +1,5 @@
-package filter
+// Package conntrack reads and deletes the entries of the kernel's connection tracking.
+package conntrack
 
 import (
 	"encoding/binary"
@@ -12,20 +13,33 @@ import (
 	"github.com/herald-lb/herald/internal/net/nft"
 )
 
-// flow is an entry of connection tracking.
-type flow struct {
-	// pod and client are the source and the destination of replies, before NAT restores them. With
-	// masquerading, client is an address of this node.
-	pod, client netip.AddrPort
-	protocol    string
-	status      uint32
-	// isOpen means a TCP connection whose client may still wait for data.
-	isOpen bool
+// Flow is an entry of connection tracking.
+type Flow struct {
+	// Source and Destination are those of the client's packets, before NAT.
+	Source, Destination netip.AddrPort
+	// Pod and Client are the source and the destination of replies, before NAT restores them. With
+	// masquerading, Client is an address of this node.
+	Pod, Client netip.AddrPort
+	// Protocol is the number in the IP header.
+	Protocol byte
+	// Status has bits such as [nft.Translated].
+	Status uint32
+	// IsOpen means a TCP connection whose client may still wait for data.
+	IsOpen bool
 }
 
-// deleteFlows deletes the flows that a function chooses. It reads them one by one, because a node
-// can have millions. The conntrack functions of package netlink hold them all, and lack the status.
-func deleteFlows(f nft.Family, choose func(flow) bool) (deleted uint64, err error) {
+// Read passes each flow to a function.
+func Read(f nft.Family, read func(Flow)) error {
+	_, err := Delete(f, func(flow Flow) bool {
+		read(flow)
+		return false
+	})
+	return err
+}
+
+// Delete deletes the flows that a function chooses. It reads them one by one, because a node can
+// have millions. The conntrack functions of package netlink hold them all, and lack the status.
+func Delete(f nft.Family, choose func(Flow) bool) (deleted uint64, err error) {
 	var failure error
 	err = request(f, nl.IPCTNL_MSG_CT_GET, unix.NLM_F_DUMP).ExecuteIter(unix.NETLINK_NETFILTER, 0, func(message []byte) bool {
 		entry := message[min(len(message), nl.SizeofNfgenmsg):]
@@ -44,7 +58,7 @@ func deleteFlows(f nft.Family, choose func(flow) bool) (deleted uint64, err erro
 		return failure == nil
 	})
 	if err := errors.Join(err, failure); err != nil {
-		return deleted, fmt.Errorf("delete tracked flows (this needs nf_conntrack_netlink): %w", err)
+		return deleted, fmt.Errorf("read or delete tracked flows (this needs nf_conntrack_netlink): %w", err)
 	}
 	return deleted, nil
 }
@@ -56,19 +70,15 @@ func request(f nft.Family, operation, flags int) *nl.NetlinkRequest {
 }
 
 // parseFlow leaves the fields empty that an entry lacks.
-func parseFlow(entry []byte) (f flow) {
+func parseFlow(entry []byte) (f Flow) {
 	original := attribute(entry, nl.CTA_TUPLE_ORIG)
-	f.pod, f.client = parseTuple(attribute(entry, nl.CTA_TUPLE_REPLY))
-	f.status = number(attribute(entry, nl.CTA_STATUS))
-	protocol := number(attribute(original, nl.CTA_TUPLE_PROTO, nl.CTA_PROTO_NUM))
-	for name, candidate := range protocols {
-		if uint32(candidate) == protocol {
-			f.protocol = name
-		}
-	}
+	f.Source, f.Destination = parseTuple(original)
+	f.Pod, f.Client = parseTuple(attribute(entry, nl.CTA_TUPLE_REPLY))
+	f.Status = number(attribute(entry, nl.CTA_STATUS))
+	f.Protocol = byte(number(attribute(original, nl.CTA_TUPLE_PROTO, nl.CTA_PROTO_NUM)))
 	state := number(attribute(entry, nl.CTA_PROTOINFO, nl.CTA_PROTOINFO_TCP, nl.CTA_PROTOINFO_TCP_STATE))
 	// A reset sets the state CLOSE, also if the client has ignored it.
-	f.isOpen = protocol == unix.IPPROTO_TCP && state != nl.TCP_CONNTRACK_TIME_WAIT
+	f.IsOpen = f.Protocol == unix.IPPROTO_TCP && state != nl.TCP_CONNTRACK_TIME_WAIT
 	return f
 }
 

@@ -1,0 +1,155 @@
+//go:build e2e
+
+package passing
+
+import (
+	"errors"
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/herald-lb/herald/internal/net/nft"
+	"github.com/herald-lb/herald/internal/net/nstest"
+)
+
+func (h *host) notes() []connection { return notesOf(h.filter.table) }
+
+func (h *host) hasNoted(conn net.Conn) bool {
+	client := conn.LocalAddr().(*net.TCPAddr).AddrPort()
+	return slices.Contains(h.notes(), connection{client, h.lan.service})
+}
+
+// listen only receives.
+func listen(conn net.Conn, timeout time.Duration) error {
+	_ = conn.SetDeadline(time.Now().Add(timeout))
+	_, err := conn.Read(make([]byte, 1))
+	return err
+}
+
+// awaitNudgedReset lets a node die, and requires that a silent client of it gets a reset.
+func (l *lan) awaitNudgedReset(conn net.Conn, dead, nudging *host) {
+	l.t.Helper()
+	nstest.IP(l.t, "link set "+dead.port+" down")
+	for _, node := range l.nodes {
+		node.apply(l.stateOf(node, dead))
+	}
+	if err := listen(conn, short); !errors.Is(err, os.ErrDeadlineExceeded) {
+		l.t.Fatalf("without a nudge, the client gets %v", err)
+	}
+	s := l.stateOf(nudging, dead)
+	s.Nudge = true
+	l.await("the reset", func() bool {
+		nudging.apply(s)
+		return errors.Is(listen(conn, short), syscall.ECONNRESET)
+	})
+}
+
+func TestAPassedConnectionLearnsOfItsEnd(t *testing.T) {
+	inBothFamilies(t, 3, func(l *lan) {
+		entry, dead := l.nodes[0], l.nodes[2]
+		conn := l.openAt(dead)
+		l.moveTo(entry)
+		l.mustAnswer(conn)
+		time.Sleep(short) // the last ACK may be delayed
+		if !entry.hasNoted(conn) || l.nodes[1].hasNoted(conn) {
+			l.t.Fatalf("the first two nodes have noted %v and %v", entry.notes(), l.nodes[1].notes())
+		}
+		entry.filter = family{Family: l.family, role: ForSpeaker} // notes outlast their process
+		l.awaitNudgedReset(conn, dead, entry)
+	})
+}
+
+func TestANudgeBreaksNoLivingConnection(t *testing.T) {
+	inBothFamilies(t, 3, func(l *lan) {
+		entry := l.nodes[0]
+		conn := l.openAt(l.nodes[2])
+		l.moveTo(entry)
+		l.mustAnswer(conn)
+		time.Sleep(short)
+		s := l.stateOf(entry)
+		s.Nudge = true
+		before := entry.counts().Passed
+		l.await("the ACKs for two nudges", func() bool {
+			entry.apply(s)
+			return entry.counts().Passed >= before+2
+		})
+		l.mustAnswer(conn)
+	})
+}
+
+func TestAStoppingNodeHandsOverItsSilentConnections(t *testing.T) {
+	inBothFamilies(t, 4, func(l *lan) {
+		stopping, heir := l.nodes[0], l.nodes[1]
+		own := l.openAt(stopping)
+		passed := l.openAt(l.nodes[3])
+		l.moveTo(stopping)
+		l.mustAnswer(passed)
+		time.Sleep(short)
+		stopping.Inside(l.t, stopping.filter.stop)
+		l.await("the notes", func() bool { return heir.hasNoted(own) && heir.hasNoted(passed) && l.nodes[2].hasNoted(own) })
+		l.moveTo(l.nodes[3])
+		l.awaitNudgedReset(own, stopping, heir)
+		l.mustAnswer(passed)
+	})
+}
+
+func TestADrainedNodeKeepsItsHeirsUpToDate(t *testing.T) {
+	inBothFamilies(t, 2, func(l *lan) {
+		drained, heir := l.nodes[0], l.nodes[1]
+		s := l.stateOf(drained)
+		s.Drained = true
+		awaitNotes := func(what string, holds func() bool) {
+			l.await(what, func() bool {
+				drained.apply(s)
+				return holds()
+			})
+		}
+		early := l.openAt(drained)
+		awaitNotes("the first note", func() bool { return heir.hasNoted(early) })
+		l.mustAnswer(early)
+		_ = early.Close()
+		late := l.openAt(drained)
+		awaitNotes("the note of a later connection", func() bool { return heir.hasNoted(late) })
+		awaitNotes("the end of the first note", func() bool {
+			l.openAt(drained)
+			return !heir.hasNoted(early)
+		})
+	})
+}
+
+func TestNotesAndNudgesAreBounded(t *testing.T) {
+	l := newLAN(t, nft.IPv4, 2)
+	node := l.nodes[0]
+	l.moveTo(node)
+	l.client.Inside(t, func() error {
+		for i := range MaxNotes + 1000 {
+			// Nobody has these addresses, so no answer deletes a note.
+			client := netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 9, 0, byte(i >> 16)}), uint16(i))
+			offer := nft.Segment{From: client, To: l.service, Flags: nft.ACK, TTL: OfferTTL}
+			if err := offer.Send(l.service.Addr(), 0); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	node.IP(t, "route add 10.9.0.0/16 via "+l.client.address.String())
+	l.client.nft("table inet seen { chain c { type filter hook prerouting priority raw; ip daddr 10.9.0.0/16 counter; }; }")
+	s := l.stateOf(node, l.nodes[1]) // a new table must take a full set
+	node.apply(s)
+	if count := len(node.notes()); count > MaxNotes || count < MaxNotes/2 {
+		t.Fatalf("%d notes", count)
+	}
+	s.Nudge = true
+	began := time.Now()
+	for range 10 {
+		node.apply(s)
+	}
+	limit := int((time.Since(began) + roundPause).Seconds() * NudgeRate)
+	if sent := l.client.counter("seen"); sent == 0 || sent > limit {
+		t.Errorf("%d nudges, want 1 to %d", sent, limit)
+	}
+}
