@@ -166,7 +166,7 @@ func (l *Lab) calicoFiles(host Host, f agentFiles) agentFiles {
 	f.rules = l.families.choose(fmt.Sprintf(calicoRules, "ip", PodsV4), fmt.Sprintf(calicoRules, "ip6", PodsV6))
 	for _, link := range l.families.choose(calicoTunnels.v4, calicoTunnels.v6) {
 		for _, other := range l.podNetworkHosts() {
-			pods := calicoTunnels.endOf(other, link).pods
+			pods := l.tunnelEndOf(other, link).pods
 			switch {
 			case other == host:
 				f.routes = append(f.routes, fmt.Sprintf("route replace blackhole %s", pods))

@@ -10,7 +10,7 @@ import (
 )
 
 // Host is the name of a host: node1 to nodeN on the LAN, node101 and higher behind the host
-// "router", or one of the constants below.
+// "router", a node or a leaf of a [Rack], or one of the constants below.
 type Host string
 
 // Hosts that are not nodes.
@@ -60,7 +60,11 @@ func (h Host) OnLAN() bool { return Home(h) == LAN }
 
 // hosts lists all hosts of a lab with these nodes.
 func hosts(nodes []Host) []Host {
-	return slices.Concat([]Host{Router, Router2, Control, Client}, nodes, []Host{Far, Far2})
+	all := slices.Concat([]Host{Router, Router2, Control, Client}, nodes, []Host{Far, Far2})
+	if slices.ContainsFunc(nodes, Host.inRack) {
+		all = append(all, Leaves()...)
+	}
+	return all
 }
 
 // firstFarNode is the number of the first node behind the host "router".

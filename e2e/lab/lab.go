@@ -11,6 +11,7 @@
 //
 // If Options.Networks is 2, the nodes on the LAN and the host "client" also have a link eth1 to a
 // second LAN. Options.FarNodes adds nodes behind the host "router", in the network of the host "far".
+// Options.Fabric puts all nodes into racks with top-of-rack routers.
 //
 // Everything that a lab creates on the machine carries the lab's name, so several labs can run side
 // by side. The state of a lab is on disk: any program can use a lab and take it down, even if the
@@ -62,6 +63,9 @@ type Options struct {
 	Programs map[string]string // for light nodes: image without tag, or IMAGE/COMMAND → program file
 
 	Networks int // 1 (default), or 2: the nodes on the LAN and the host "client" also have a link to LAN2
+
+	// Fabric replaces the nodes on the LAN with three racks of two light nodes and two routers each.
+	Fabric FabricMode
 
 	// RoutedPods gives the pods a network without a bridge and without a tunnel. The default is a
 	// network like flannel's.
@@ -115,6 +119,7 @@ type Lab struct {
 
 	nodes        []Host
 	networks     int
+	fabric       FabricMode
 	families     Families
 	light        bool
 	stacked      bool
@@ -153,9 +158,10 @@ func Up(ctx context.Context, o Options) (*Lab, error) {
 	steps.done("programs are available")
 
 	l := &Lab{
-		Name: o.Name, nodes: nodeNames(o.Nodes, o.FarNodes), networks: o.Networks,
+		Name: o.Name, networks: o.Networks,
 		families: o.Families, light: o.Light, stacked: o.Stacked, routedPods: o.RoutedPods, binaries: set,
 	}
+	l.setNodes(o.Fabric, o.Nodes, o.FarNodes)
 	l.surroundings = o.surroundings()
 	l.guests = o.ProxyMode == IPVS
 	if o.Kubeadm {
@@ -167,6 +173,14 @@ func Up(ctx context.Context, o Options) (*Lab, error) {
 		return nil, fmt.Errorf("start lab %s: %w (it is kept for inspection; logs are in %s/logs)", o.Name, err, l.dir())
 	}
 	return l, nil
+}
+
+func (l *Lab) setNodes(fabric FabricMode, onLAN, far int) {
+	l.fabric = fabric
+	l.nodes = nodeNames(onLAN, far)
+	if fabric != "" {
+		l.nodes = fabricNodes()
+	}
 }
 
 func ensurePrograms(ctx context.Context, o Options, steps *steps) (binaries.Set, error) {
@@ -194,6 +208,12 @@ func ensurePrograms(ctx context.Context, o Options, steps *steps) (binaries.Set,
 func (o *Options) setDefaults() error {
 	if o.Name == "" {
 		o.Name = DefaultName
+	}
+	if err := o.checkFabric(); err != nil {
+		return err
+	}
+	if o.Fabric != "" {
+		o.Light = true
 	}
 	if o.Nodes == 0 && o.ProxyMode == IPVS {
 		o.Nodes = 2
@@ -256,6 +276,12 @@ func (l *Lab) start(ctx context.Context, o Options, steps *steps) error {
 	}
 	if err := l.createNetwork(ctx); err != nil {
 		return err
+	}
+	if o.Fabric != "" {
+		if err := l.createFabric(ctx); err != nil {
+			return err
+		}
+		steps.done("the routers of the fabric have routes")
 	}
 	if !o.NetworkOnly {
 		if err := l.createPodNetwork(ctx); err != nil {
@@ -357,7 +383,7 @@ func (l *Lab) saveInitialState(o Options) error {
 			Stacked: o.Stacked, Kubeadm: o.Kubeadm, Kubernetes: o.Kubernetes,
 			NetworkOnly: o.NetworkOnly, Programs: o.Programs, Boot: bootID(),
 			Namespaces: l.namespaces(), Cgroups: groups, Processes: map[string]Process{},
-			Surroundings: o.surroundings(),
+			Surroundings: o.surroundings(), Fabric: o.Fabric,
 		}
 	})
 }
@@ -378,9 +404,10 @@ func Open(ctx context.Context, name string) (*Lab, error) {
 		return nil, fmt.Errorf("lab %s: %w (its start failed, or the machine was restarted; \"lab down\" removes what is left)", name, ErrDown)
 	}
 	l := &Lab{
-		Name: name, nodes: nodeNames(st.Nodes, st.FarNodes), networks: st.Networks,
+		Name: name, networks: st.Networks,
 		families: st.Families, light: st.Light, stacked: st.Stacked, routedPods: st.RoutedPods,
 	}
+	l.setNodes(st.Fabric, st.Nodes, st.FarNodes)
 	l.surroundings = st.Surroundings
 	l.guests = st.ProxyMode == IPVS
 	if st.NetworkOnly {

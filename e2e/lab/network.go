@@ -58,6 +58,9 @@ func (l *Lab) namespaces() []string {
 // hostLinks returns the ip commands for the addresses and routes of a host.
 func (l *Lab) hostLinks(host Host) []string {
 	commands := []string{"link set lo up"}
+	if host.inRack() { // see createFabric
+		return commands
+	}
 	for _, n := range l.networksOf(host) {
 		commands = append(commands, setUpLink(n.Link(), n.AddressesOf(host))...)
 	}
@@ -119,18 +122,27 @@ func routesTo(v4, v6 netip.Prefix, via Addresses) []string {
 }
 
 // setSysctls sets the kernel parameters of a host. Duplicate address detection is off, because it
-// delays new addresses by a second or more. Routers include ports in the ECMP hash. The switches
-// have no addresses, so that they answer no requests.
+// delays new addresses by a second or more. The switches have no addresses, so that they answer no
+// requests.
 func setSysctls(ns string, host Host) error {
 	settings := []string{"ipv6/conf/all/accept_dad=0", "ipv6/conf/default/accept_dad=0"}
 	if host == lanHost {
 		settings = append(settings, "ipv6/conf/all/disable_ipv6=1")
 	}
-	if host.IsRouter() || host.IsNode() {
+	if host.IsRouter() || host.IsLeaf() || host.IsNode() {
 		settings = append(settings, "ipv4/ip_forward=1", "ipv6/conf/all/forwarding=1", "ipv6/conf/default/forwarding=1")
 	}
-	if host.IsRouter() {
-		settings = append(settings, "ipv4/fib_multipath_hash_policy=1", "ipv6/fib_multipath_hash_policy=1")
+	if host.IsRouter() || host.IsLeaf() {
+		settings = append(settings, hashSettings(host)...)
+	}
+	if host.IsLeaf() { // its ports go down when a cable is out
+		settings = append(settings, "ipv6/conf/all/keep_addr_on_down=1")
+	}
+	if host.inRack() && host.IsNode() {
+		settings = append(settings, "ipv4/conf/all/ignore_routes_with_linkdown=1", "ipv6/conf/all/ignore_routes_with_linkdown=1")
+	}
+	if host.inRack() || host == Spine { // an answer may take another way than its request
+		settings = append(settings, "ipv4/conf/all/rp_filter=0", "ipv4/conf/default/rp_filter=0")
 	}
 	return writeSysctls(ns, settings)
 }

@@ -25,6 +25,10 @@ const (
 	FarLAN
 	// Far2LAN connects eth0 of the host "far2". The host "router2" connects Far2LAN to LAN.
 	Far2LAN
+	// UplinkA and UplinkB are the cables from eth0 and eth1 of a node in a [Rack] to its two leaves.
+	// They have no switch.
+	UplinkA
+	UplinkB
 )
 
 // MaxNetworks is the maximum of Options.Networks.
@@ -42,6 +46,8 @@ var segments = [...]struct {
 	LAN2:    {bridge: "lan2", link: "eth1", number: 40, client: Client},
 	FarLAN:  {bridge: "farlan", link: "eth0", number: 20, client: Far, router: Router},
 	Far2LAN: {bridge: "far2lan", link: "eth0", number: 30, client: Far2, router: Router2},
+	UplinkA: {link: "eth0", client: Far},
+	UplinkB: {link: "eth1", client: Far},
 }
 
 // networks lists the networks of a lab for the given value of Options.Networks.
@@ -56,6 +62,8 @@ func networks(option int) []Network {
 // Home returns the network of a host's eth0.
 func Home(host Host) Network {
 	switch n, _ := host.nodeNumber(); {
+	case host.inRack():
+		return UplinkA
 	case host == Far || n >= firstFarNode:
 		return FarLAN
 	case host == Far2:
@@ -84,6 +92,9 @@ func (n Network) Client() Host { return segments[n].client }
 
 // Has reports whether a host is in the network.
 func (n Network) Has(host Host) bool {
+	if n.isUplink() {
+		return host.IsNode() && host.inRack()
+	}
 	if n == LAN2 {
 		return host == Client || host.IsNode() && host.OnLAN()
 	}
@@ -91,7 +102,12 @@ func (n Network) Has(host Host) bool {
 }
 
 // AddressesOf returns the addresses of a host in this network.
-func (n Network) AddressesOf(host Host) Addresses { return n.address(numberOf(host)) }
+func (n Network) AddressesOf(host Host) Addresses {
+	if n.isUplink() {
+		return cableOf(host, n).lowerEnd()
+	}
+	return n.address(numberOf(host))
+}
 
 // gateway returns the addresses of the router that connects the network to LAN.
 func (n Network) gateway() Addresses { return n.address(1) }
@@ -116,7 +132,7 @@ func (n Network) macOf(host Host) string {
 
 // port returns the name of the switch port of a host.
 func (n Network) port(host Host) string {
-	if n == Home(host) {
+	if n == Home(host) || n.isUplink() {
 		return string(host)
 	}
 	return string(host) + "-" + n.Link()
@@ -176,8 +192,12 @@ func (l *Lab) CableIn(ctx context.Context, host Host) error { return l.PlugIn(ct
 // CableOut disconnects the cable of a host's eth0.
 func (l *Lab) CableOut(ctx context.Context, host Host) error { return l.Unplug(ctx, Home(host), host) }
 
-// PlugIn connects the cable of a host to a network.
+// PlugIn connects the cable of a host to a network. A leaf without power gives no carrier.
 func (l *Lab) PlugIn(ctx context.Context, network Network, host Host) error {
+	isUplink := network.isUplink() && slices.Contains(l.networksOf(host), network)
+	if isUplink && !l.leafRuns(network.portOwner(host)) {
+		return nil
+	}
 	return l.setPort(ctx, network, host, "link set "+network.port(host)+" up")
 }
 
@@ -190,11 +210,17 @@ func (l *Lab) Unplug(ctx context.Context, network Network, host Host) error {
 // Isolate makes the switch drop all packets from and to a host. The host's link keeps its carrier,
 // as with a wrong VLAN on the port, or with a switch that has crashed.
 func (l *Lab) Isolate(ctx context.Context, network Network, host Host) error {
+	if network.isUplink() {
+		return fmt.Errorf("isolate %s: the uplinks of the fabric have no switch", host)
+	}
 	return l.setPort(ctx, network, host, "link set "+network.port(host)+" nomaster")
 }
 
 // Unisolate reverts Isolate.
 func (l *Lab) Unisolate(ctx context.Context, network Network, host Host) error {
+	if network.isUplink() {
+		return nil
+	}
 	return l.setPort(ctx, network, host, fmt.Sprintf("link set %s master %s", network.port(host), segments[network].bridge))
 }
 
@@ -223,12 +249,24 @@ func (l *Lab) setPort(ctx context.Context, network Network, host Host, commands 
 	if !slices.Contains(l.Hosts(), host) || !slices.Contains(l.networksOf(host), network) {
 		return fmt.Errorf("lab %s has no host %q in network %s; it has %s", l.Name, host, segments[network].bridge, join(l.Hosts()))
 	}
-	return ip(ctx, lanNamespace(l.Name), commands)
+	return ip(ctx, namespace(l.Name, network.portOwner(host)), commands)
+}
+
+// portOwner returns the switch or the leaf that has the port of a host.
+func (n Network) portOwner(host Host) Host {
+	if n.isUplink() {
+		return RackOf(host).Leaf(n)
+	}
+	return lanHost
 }
 
 // networksOf lists the networks of a host, starting with the network of eth0.
 func (l *Lab) networksOf(host Host) []Network {
-	return slices.DeleteFunc(networks(l.networks), func(n Network) bool { return !n.Has(host) })
+	all := networks(l.networks)
+	if l.fabric != "" {
+		all = append(all, uplinks...)
+	}
+	return slices.DeleteFunc(all, func(n Network) bool { return !n.Has(host) })
 }
 
 // forAllNetworks calls PlugIn or Unplug for each network of a node.

@@ -140,21 +140,19 @@ func podRoutes(nodes []Host) (commands []string) {
 func (l *Lab) tunnelFiles(host Host) (f agentFiles) {
 	t := l.tunnels()
 	for _, link := range l.families.choose(t.v4, t.v6) {
-		own := t.endOf(host, link)
-		settings := fmt.Sprintf("%s address %s type vxlan id 1 dev eth0 dstport %d nolearning", link, own.mac, t.port)
+		own := l.tunnelEndOf(host, link)
 		if link == t.v6 {
-			settings += " local " + own.outer.String()
 			f.rules = append(f.rules, fmt.Sprintf(masquerade, "ip6", PodsV6, own.pods))
 		} else {
 			f.rules = append(f.rules, fmt.Sprintf(masquerade, "ip", PodsV4, own.pods))
 		}
-		f.tunnels = append(f.tunnels, settings)
+		f.tunnels = append(f.tunnels, l.tunnelSettings(host, own))
 		f.routes = append(f.routes, fmt.Sprintf("address replace %s dev %s", own.pods.Addr(), link), "link set "+link+" up")
 		for _, other := range l.podNetworkHosts() {
 			if other == host {
 				continue
 			}
-			peer := t.endOf(other, link)
+			peer := l.tunnelEndOf(other, link)
 			f.routes = append(f.routes,
 				fmt.Sprintf("neighbour replace %s lladdr %s dev %s nud permanent", peer.pods.Addr(), peer.mac, link),
 				fmt.Sprintf("route replace %s via %s dev %s onlink", peer.pods, peer.pods.Addr(), link))
@@ -164,6 +162,20 @@ func (l *Lab) tunnelFiles(host Host) (f agentFiles) {
 	return f
 }
 
+// tunnelSettings returns the arguments of "ip link add" for a VXLAN link of a host.
+func (l *Lab) tunnelSettings(host Host, own tunnelEnd) string {
+	vxlan := fmt.Sprintf("type vxlan id 1 dstport %d nolearning", l.tunnels().port)
+	if l.fabric == FabricLoopback && host.IsNode() {
+		// The tunnel may use either uplink, so it cannot take its MTU from one of them.
+		return fmt.Sprintf("%s address %s mtu %d %s local %s", own.link, own.mac, l.podMTU(), vxlan, own.outer)
+	}
+	settings := fmt.Sprintf("%s address %s %s dev eth0", own.link, own.mac, vxlan)
+	if own.outer.Is6() {
+		settings += " local " + own.outer.String()
+	}
+	return settings
+}
+
 // tunnelEnd is the VXLAN link of one host.
 type tunnelEnd struct {
 	link, mac string
@@ -171,13 +183,17 @@ type tunnelEnd struct {
 	outer     netip.Addr // the address of the host
 }
 
-func (t tunnels) endOf(host Host, link string) tunnelEnd {
+func (l *Lab) tunnelEndOf(host Host, link string) tunnelEnd {
+	outer := AddressesOf(host)
+	if host.inRack() {
+		outer = l.InternalIPsOf(host)
+	}
 	n, _ := host.nodeNumber()
 	v4, v6 := podRangesOf(host)
-	if link == t.v6 {
-		return tunnelEnd{link: link, mac: fmt.Sprintf("02:50:4f:44:06:%02x", n), pods: v6, outer: AddressesOf(host).V6}
+	if link == l.tunnels().v6 {
+		return tunnelEnd{link: link, mac: fmt.Sprintf("02:50:4f:44:06:%02x", n), pods: v6, outer: outer.V6}
 	}
-	return tunnelEnd{link: link, mac: fmt.Sprintf("02:50:4f:44:04:%02x", n), pods: v4, outer: AddressesOf(host).V4}
+	return tunnelEnd{link: link, mac: fmt.Sprintf("02:50:4f:44:04:%02x", n), pods: v4, outer: outer.V4}
 }
 
 // forwardingEntry returns the bridge(8) command with which another host sends to this end.
@@ -190,20 +206,25 @@ func (l *Lab) cniPlugin() string {
 	if l.HasRoutedPods() {
 		return `"type": "ptp"`
 	}
-	mtu := 1430
-	if l.families == IPv4Only {
-		mtu = 1450
-	}
+	mtu := l.podMTU()
 	if l.surroundings.LikeCalico != "" {
 		return fmt.Sprintf(`"type": "ptp", "mtu": %d`, mtu)
 	}
 	return fmt.Sprintf(`"type": "bridge", "bridge": %q, "isGateway": true, "hairpinMode": true, "mtu": %d`, podBridge, mtu)
 }
 
+// podMTU leaves room for the headers of VXLAN.
+func (l *Lab) podMTU() int {
+	if l.families == IPv4Only {
+		return 1450
+	}
+	return 1430
+}
+
 // MoveTunnel tells the other hosts that a node has another IPv4 address. A host that boots uses the
 // original address again.
 func (l *Lab) MoveTunnel(ctx context.Context, node Host, to netip.Addr) error {
-	end := l.tunnels().endOf(node, l.tunnels().v4)
+	end := l.tunnelEndOf(node, l.tunnels().v4)
 	end.outer = to
 	var failures error
 	for _, host := range l.podNetworkHosts() {

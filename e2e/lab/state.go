@@ -23,6 +23,7 @@ type state struct {
 	Nodes       int               `json:"nodes"`
 	FarNodes    int               `json:"farNodes,omitempty"`
 	Networks    int               `json:"networks"`
+	Fabric      FabricMode        `json:"fabric,omitempty"`
 	Families    Families          `json:"families"`
 	ProxyMode   string            `json:"proxyMode"`
 	Kubernetes  string            `json:"kubernetes,omitempty"`

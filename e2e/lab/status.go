@@ -21,10 +21,6 @@ type HostStatus struct {
 
 // Status describes all hosts.
 func (l *Lab) Status(ctx context.Context) ([]HostStatus, error) {
-	ports, err := l.portsUp()
-	if err != nil {
-		return nil, err
-	}
 	notReady, err := l.notReady(ctx)
 	if err != nil {
 		return nil, err
@@ -33,7 +29,14 @@ func (l *Lab) Status(ctx context.Context) ([]HostStatus, error) {
 	for _, host := range l.Hosts() {
 		s := HostStatus{Host: host, Addresses: l.families.addresses(AddressesOf(host)), On: true}
 		for _, n := range l.networksOf(host) {
-			s.Cables = append(s.Cables, ports[n.port(host)])
+			connected, err := l.portIsUp(n, host)
+			if err != nil {
+				return nil, err
+			}
+			s.Cables = append(s.Cables, connected)
+		}
+		if host.IsLeaf() {
+			s.On = l.leafRuns(host)
 		}
 		if host.IsNode() {
 			_, s.On = l.firstProcess(host)
@@ -55,14 +58,13 @@ func (l *Lab) notReady(ctx context.Context) ([]string, error) {
 	return notReady(l.NodeNames(), nodes.Items, time.Time{}), nil
 }
 
-// portsUp reports which ports of the switches have a connected cable.
-func (l *Lab) portsUp() (map[string]bool, error) {
-	up := map[string]bool{}
-	err := inNamespace(lanNamespace(l.Name), func() error {
+// portIsUp reports whether the port of a host has a connected cable.
+func (l *Lab) portIsUp(n Network, host Host) (up bool, err error) {
+	err = inNamespace(namespace(l.Name, n.portOwner(host)), func() error {
 		links, err := net.Interfaces()
-		for _, link := range links {
-			up[link.Name] = link.Flags&net.FlagUp != 0
-		}
+		up = slices.ContainsFunc(links, func(link net.Interface) bool {
+			return link.Name == n.port(host) && link.Flags&net.FlagUp != 0
+		})
 		return err
 	})
 	return up, err

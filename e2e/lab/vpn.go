@@ -26,6 +26,9 @@ const (
 
 // InternalIPsOf returns the addresses that the Node of a host has.
 func (l *Lab) InternalIPsOf(host Host) Addresses {
+	if l.fabric == FabricLoopback && host.IsNode() {
+		return loopbackOf(host)
+	}
 	if !l.surroundings.VPN {
 		return AddressesOf(host)
 	}

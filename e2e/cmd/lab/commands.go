@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"text/tabwriter"
@@ -43,16 +44,16 @@ var commands []command
 func init() {
 	commands = []command{
 		{
-			"up", "[--nodes N] [--far-nodes N] [--networks 2] [--families IPv6] [--proxy-mode " +
+			"up", "[--nodes N] [--far-nodes N] [--networks 2] [--fabric uplink|loopback] [--families IPv6] [--proxy-mode " +
 				"nftables|iptables|ipvs] [--kubernetes VERSION] [--light] [--routed-pods] [--network-only]",
 			"start the lab; removes an earlier lab with the same name", up,
 		},
 		{"down", "", "stop the lab and remove everything that it created", down},
 		{"purge", "", "stop all labs, and remove their files and the cache of programs", purge},
 		{"status", "", "list the hosts and their state", status},
-		{"kill", "NODE", "simulate a power cut: disconnect the cable and kill all processes", onNode((*lab.Lab).Kill)},
+		{"kill", "NODE|LEAF|RACK", "simulate a power cut: disconnect the cables and kill all processes", onNode(kill)},
 		{"poweroff", "NODE", "shut a node down", onNode((*lab.Lab).PowerOff)},
-		{"poweron", "NODE", "connect the cable, start the node, and wait until it is Ready", onNode((*lab.Lab).PowerOn)},
+		{"poweron", "NODE|LEAF|RACK", "connect the cables, start it, and wait until it is ready", onNode(powerOn)},
 		{"cable", "HOST in|out|isolated [eth1]", "connect or disconnect the network cable of a host, or let the switch drop its packets", cable},
 		{"busy", "NODE [--mbit N] [--queue DURATION] [--bursts]", "fill a queue on the switch port of a node with TCP until Ctrl-C, then print the delay", busy},
 		{
@@ -65,7 +66,7 @@ func init() {
 		{"kubectl", "ARGUMENT...", "run kubectl as administrator of the cluster", kubectl},
 		{"exec", "HOST COMMAND...", "run a command on a host, for example: lab exec client curl 192.168.10.200", execute},
 		{"probe", "HOST ADDRESS:PORT", "open a connection every 10 ms until Ctrl-C, then print the outage", probeFrom},
-		{"routers", "[--asn N] [--nodes-asn N]", "start FRR on router and BIRD on router2, with a BGP session for each node", routers},
+		{"routers", "[--asn N] [--nodes-asn N]", "start FRR on router and BIRD on router2, with BGP and BFD for each node", routers},
 		{"load", "IMAGE.tar...", "load image archives on all nodes", load},
 	}
 }
@@ -79,6 +80,7 @@ func usage(out io.Writer) {
 	}
 	w.Flush()
 	fmt.Fprintf(out, "\nHosts: control, client, router, far (behind router), router2, far2 (behind router2), node1, node2, ..., node101, ... (behind router)\n"+
+		"With --fabric: router is the spine; rack1 has leaf1a, leaf1b, node211 and node212; rack2 and rack3 are alike\n"+
 		"Free addresses for pools: %s, %s\n"+
 		"Labs with different names can run side by side. The default name is $HERALD_LAB or %s.\n", lab.PoolV4, lab.PoolV6, lab.DefaultName)
 }
@@ -119,6 +121,8 @@ func up(ctx context.Context, i invocation) error {
 	flags.IntVar(&options.Nodes, "nodes", 0, "number of nodes (default 3, or 2 with ipvs)")
 	flags.IntVar(&options.FarNodes, "far-nodes", 0, "number of nodes behind router")
 	flags.IntVar(&options.Networks, "networks", 1, "number of LANs: with 2, the nodes and client have a second link")
+	flags.StringVar((*string)(&options.Fabric), "fabric", "",
+		"three racks with two light nodes and two routers each; the InternalIPs are on: uplink or loopback")
 	flags.StringVar(&options.ProxyMode, "proxy-mode", "nftables", "mode of kube-proxy: nftables, iptables, or ipvs with --light")
 	flags.StringVar(&options.Kubernetes, "kubernetes", "", "version of Kubernetes: 1.31, 1.34 or 1.37 (default: the one that is quickest to get)")
 	flags.BoolVar(&options.NetworkOnly, "network-only", false, "create the network and its hosts, but no cluster")
@@ -138,7 +142,7 @@ func up(ctx context.Context, i invocation) error {
 	if err := i.requireArgs(0); err != nil {
 		return err
 	}
-	if options.Light {
+	if options.Light || options.Fabric != "" {
 		options.Programs = heraldPrograms()
 	}
 	if _, err := lab.Up(ctx, options); err != nil {
@@ -227,6 +231,33 @@ func onNode(do nodeAction) func(context.Context, invocation) error {
 	}
 }
 
+func kill(l *lab.Lab, ctx context.Context, target lab.Host) error {
+	if rack, ok := parseRack(target); ok {
+		return l.KillRack(ctx, rack)
+	}
+	if target.IsLeaf() {
+		return l.KillLeaf(ctx, target)
+	}
+	return l.Kill(ctx, target)
+}
+
+func powerOn(l *lab.Lab, ctx context.Context, target lab.Host) error {
+	if rack, ok := parseRack(target); ok {
+		return l.PowerOnRack(ctx, rack)
+	}
+	if target.IsLeaf() {
+		return l.PowerOnLeaf(ctx, target)
+	}
+	return l.PowerOn(ctx, target)
+}
+
+// parseRack reads a name like rack1.
+func parseRack(name lab.Host) (lab.Rack, bool) {
+	digits, isRack := strings.CutPrefix(string(name), "rack")
+	number, err := strconv.Atoi(digits)
+	return lab.Rack(number), isRack && err == nil
+}
+
 func cable(ctx context.Context, i invocation) error {
 	eth1 := len(i.args) == 3 && i.args[2] == lab.LAN2.Link()
 	if eth1 {
@@ -246,6 +277,9 @@ func cable(ctx context.Context, i invocation) error {
 	network := lab.Home(host)
 	if eth1 {
 		network = lab.LAN2
+	}
+	if eth1 && lab.UplinkB.Has(host) {
+		network = lab.UplinkB
 	}
 	switch i.args[1] {
 	case "out":
@@ -414,10 +448,16 @@ func routers(ctx context.Context, i invocation) error {
 	if err != nil {
 		return err
 	}
+	if slices.ContainsFunc(l.Hosts(), lab.Host.IsLeaf) {
+		return errors.New("the routers of the fabric run already")
+	}
 	if err := binaries.EnsurePackages(ctx, "bird:bird2"); err != nil { // the demo runs without it
 		return err
 	}
-	config := router.Config{ASN: uint32(*asn), Neighbours: router.NodeNeighbours(l, router.Neighbour{ASN: uint32(*nodes), DualStack: true})}
+	// Passive BFD stays silent towards a node whose BGPPeer has no profile.
+	bfd := &router.BFD{Interval: 100 * time.Millisecond, Multiplier: 5, Passive: true}
+	node := router.Neighbour{ASN: uint32(*nodes), DualStack: true, BFD: bfd}
+	config := router.Config{ASN: uint32(*asn), Neighbours: router.NodeNeighbours(l, node)}
 	frr, bird := router.NewFRR(l, lab.Router), router.NewBIRD(l, lab.Router2)
 	if err := errors.Join(frr.Kill(), bird.Kill()); err != nil {
 		return err
@@ -426,7 +466,7 @@ func routers(ctx context.Context, i invocation) error {
 		return err
 	}
 	own, other := lab.AddressesOf(lab.Router), lab.AddressesOf(lab.Router2)
-	fmt.Fprintf(i.out, "FRR at %s and BIRD at %s (AS %d) accept BGP sessions from the nodes (AS %d)\n", own.V4, other.V4, *asn, *nodes)
+	fmt.Fprintf(i.out, "FRR at %s and BIRD at %s (AS %d) accept BGP and BFD sessions from the nodes (AS %d)\n", own.V4, other.V4, *asn, *nodes)
 	fmt.Fprintf(i.out, "try: %[1]s exec router vtysh -c 'show bgp summary'   %[1]s exec router2 birdc show protocols\n", filepath.Base(os.Args[0]))
 	return nil
 }

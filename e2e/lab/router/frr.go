@@ -4,18 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"net/netip"
-	"os"
-	"os/user"
-	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
-	"github.com/herald-lb/herald/e2e/internal/herald"
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
@@ -38,19 +32,13 @@ const (
 // frrPrograms lists FRR's daemons in start order.
 var frrPrograms = []string{zebra, bfdd, bgpd}
 
-// frrDir is the directory in which Debian installs FRR's daemons.
-const frrDir = "/usr/lib/frr"
-
 // Host returns the host on which FRR runs.
 func (f *FRR) Host() lab.Host { return f.host }
 
-func (f *FRR) dir(name string) string { return filepath.Join(f.lab.HostDir(f.host), "frr", name) }
+func (f *FRR) dir(name string) string { return f.lab.FRRFile(f.host, name) }
 
 // Start starts FRR with the configuration, and returns when FRR accepts connections.
 func (f *FRR) Start(ctx context.Context, c Config) error {
-	if err := f.prepare(); err != nil {
-		return fmt.Errorf("prepare FRR on %s: %w", f.host, err)
-	}
 	for _, program := range frrPrograms {
 		if err := f.start(ctx, program, c); err != nil {
 			return err
@@ -59,66 +47,8 @@ func (f *FRR) Start(ctx context.Context, c Config) error {
 	return f.load(ctx, c)
 }
 
-// prepare creates the directory for the sockets, and makes the user "frr" its owner. It also adds
-// the command vtysh to the host.
-func (f *FRR) prepare() error {
-	if err := os.MkdirAll(f.dir(""), 0o755); err != nil {
-		return err
-	}
-	if err := chown("frr", f.dir("")); err != nil {
-		return err
-	}
-	if err := os.WriteFile(f.dir("vtysh.conf"), nil, 0o644); err != nil {
-		return err
-	}
-	return f.lab.AddCommand(f.host, "vtysh", "vtysh", "--vty_socket", f.dir(""), "--config_dir", f.dir(""))
-}
-
-func chown(name, dir string) error {
-	owner, err := user.Lookup(name)
-	if err != nil {
-		return err
-	}
-	uid, err := strconv.Atoi(owner.Uid)
-	if err != nil {
-		return err
-	}
-	gid, err := strconv.Atoi(owner.Gid)
-	if err != nil {
-		return err
-	}
-	return os.Chown(dir, uid, gid)
-}
-
 func (f *FRR) start(ctx context.Context, program string, c Config) error {
-	args := []string{
-		// A daemon that is killed leaves its log buffers in /var/tmp.
-		"unshare", "--mount", "sh", "-c", `mount -t tmpfs none /var/tmp && exec "$@"`, "sh",
-		filepath.Join(frrDir, program), "--log", "stdout", "--log-level", "informational",
-		"--vty_socket", f.dir(""), "--vty_port", "0", "--pid_file", f.dir(program + ".pid"), "--config_file", f.dir("vtysh.conf"),
-	}
-	switch program {
-	case zebra:
-		args = append(args, "--socket", f.dir("zserv.api"))
-	case bgpd:
-		args = append(args, "--socket", f.dir("zserv.api"), "--bgp_port", fmt.Sprint(c.LocalPort()))
-	case bfdd:
-		args = append(args, "--bfdctl", f.dir("bfdd.sock"), "--socket", f.dir("zserv.api"))
-	}
-	if err := os.Remove(f.dir(program + ".vty")); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	if err := f.lab.Start(ctx, f.host, program, args...); err != nil {
-		return err
-	}
-	// vtysh skips a program that does not accept connections yet.
-	return herald.Await(ctx, program+" on "+string(f.host), func(ctx context.Context) error {
-		v, err := f.dial(ctx, program)
-		if err == nil {
-			err = v.conn.Close()
-		}
-		return err
-	})
+	return f.lab.StartFRRDaemon(ctx, f.host, lab.FRRDaemon{Name: program, BGPPort: c.Port})
 }
 
 // Configure replaces the configuration, and resets all sessions.
@@ -134,11 +64,11 @@ func (f *FRR) load(ctx context.Context, c Config) error {
 	if err != nil {
 		return err
 	}
-	if err := os.WriteFile(f.dir("frr.conf"), []byte(text), 0o644); err != nil {
+	if err := f.lab.SaveFRRConfig(f.host, text); err != nil {
 		return err
 	}
-	if output, err := f.lab.Exec(ctx, f.host, "vtysh", "-f", f.dir("frr.conf")); err != nil {
-		return fmt.Errorf("configure FRR: %w: %s", err, strings.TrimSpace(output))
+	if err := f.lab.LoadFRRConfig(ctx, f.host); err != nil {
+		return err
 	}
 	return f.awaitAccepting(ctx)
 }

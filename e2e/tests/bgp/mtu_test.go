@@ -48,7 +48,7 @@ func TestSmallerMTU(t *testing.T) {
 	}
 	clients := addTunnel(ctx, t)
 
-	const hashByPorts = "sysctl -w net.ipv4.fib_multipath_hash_policy=1"
+	const hashByPorts = "sysctl -w net.ipv4.fib_multipath_hash_policy=3" // as the lab sets it
 	for _, c := range []struct {
 		name, commands, undo string
 		path                 string

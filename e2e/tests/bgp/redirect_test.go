@@ -89,6 +89,7 @@ func setUpLinuxRouter(ctx context.Context, t *testing.T) {
 	t.Cleanup(func() {
 		execIn(context.Background(), t, lab.Router, "sh", "-ec", `
 sysctl -w net.ipv4.conf.all.send_redirects=1 net.ipv4.conf.eth0.send_redirects=1
+sysctl -w net.ipv4.fib_multipath_hash_policy=3 net.ipv6.fib_multipath_hash_policy=3
 nft delete table ip6 services-redirects`)
 	})
 	execIn(ctx, t, lab.Router, "sh", "-ec", string(block[1]))

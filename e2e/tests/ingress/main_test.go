@@ -107,11 +107,6 @@ func setUp(ctx context.Context, l *lab.Lab) error {
 }
 
 func startRouter(ctx context.Context) error {
-	// Linux gives a socket a new hash when it retransmits. A veth passes that hash on to the router,
-	// which would then choose another node. A real router sees only addresses and ports.
-	if _, err := cluster.Exec(ctx, lab.Far, "sysctl", "-w", "net.core.txrehash=0"); err != nil {
-		return err
-	}
 	bfd := &router.BFD{Interval: 100 * time.Millisecond, Multiplier: 5}
 	node := router.Neighbour{ASN: 64512, DualStack: true, BFD: bfd}
 	config := router.Config{ASN: 64513, Neighbours: router.NodeNeighbours(cluster, node)}
