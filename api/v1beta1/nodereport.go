@@ -77,6 +77,17 @@ type NodeReport struct {
 	// +listType=atomic
 	NodesWithoutAPIServer []string `json:"nodesWithoutAPIServer,omitempty"`
 
+	// CutOff is true while the node reaches no other node. It is absent before version 7.
+	//
+	// +optional
+	CutOff bool `json:"cutOff,omitempty"`
+
+	// Routes describes the BGP routes that the node sends. It is absent while the speaker starts, and
+	// before version 7.
+	//
+	// +optional
+	Routes *RoutesReport `json:"routes,omitempty"`
+
 	// Unforwarded names, for each network and IP family, one announced address whose packets the kernel does not forward.
 	//
 	// +optional
@@ -145,6 +156,22 @@ type NodeReport struct {
 	//
 	// +optional
 	Probe *ProbeReport `json:"probe,omitempty"`
+}
+
+// RoutesReport says which BGP routes of a node are the last choice because the node is not fit.
+type RoutesReport struct {
+	// LastChoice lists the addresses of these routes.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=128
+	// +kubebuilder:validation:items:MaxLength=45
+	// +listType=atomic
+	LastChoice []string `json:"lastChoice,omitempty"`
+
+	// Incomplete is true if there are more such addresses than the list can hold.
+	//
+	// +optional
+	Incomplete bool `json:"incomplete,omitempty"`
 }
 
 // SignsReport holds the result of each check: works, faltering, failed, recovered, or silent if the check has never worked. A result is absent

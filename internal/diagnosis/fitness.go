@@ -40,11 +40,16 @@ func (c Cluster) survey() outlook.Survey {
 	return new(outlook.Observer).Observe(in, time.Second)
 }
 
+// mayBeOff reports whether a node counts as dead, and does not say itself that it is only cut off.
+func (d *Diagnosis) mayBeOff(node lb.NodeName) bool {
+	return d.Survey.Dead[node] && !d.Survey.CutOff[node]
+}
+
 // findings returns one Problem if some node has a finding with the reason.
 func (d *Diagnosis) findings(reason lb.Reason) []Problem {
 	var texts []string
 	for _, node := range d.surveyedNodes() {
-		if reason == lb.NodeDead && d.Survey.Dead[node] {
+		if reason == lb.NodeDead && d.mayBeOff(node) {
 			texts = append(texts, fmt.Sprintf("%s: %s", node, fitness.DeadText))
 		}
 		for _, f := range d.Survey.Known.Findings(node) {
@@ -81,6 +86,7 @@ func (d *Diagnosis) nodeFindings() (problems, notes []Problem) {
 			failed[lb.ProxyFailed] = true
 		}
 	}
+	problems = d.cutOffProblems()
 	for _, reason := range []lb.Reason{lb.NodeDead, lb.ProxyFailed, lb.APIServerLost, lb.NodeNetworkUnavailable, lb.PodNetworkFailed} {
 		if failed[reason] {
 			problems = append(problems, d.findings(reason)...)
@@ -89,6 +95,17 @@ func (d *Diagnosis) nodeFindings() (problems, notes []Problem) {
 		}
 	}
 	return problems, notes
+}
+
+// cutOffProblems returns one Problem if nodes say that they reach no other node.
+func (d *Diagnosis) cutOffProblems() []Problem {
+	var texts []string
+	for _, node := range slices.Sorted(maps.Keys(d.Survey.CutOff)) {
+		texts = append(texts, fmt.Sprintf("%s: %s", node, fitness.CutOffText))
+	}
+	p := NewProblem(string(lb.PodNetworkFailed), "", "kubectl get nodes -o wide")
+	p.Remedy = "The node runs. Check the link that has its InternalIP: the cable, the switch port or the VPN."
+	return summarize(texts, p)
 }
 
 // RemedyForTunnel is the remedy for a pod network that may be blocked.
@@ -147,6 +164,9 @@ func (d *Diagnosis) notesFor(addresses []Address) (out []Problem) {
 // describeFindings returns what may make the routes of a node the last choice, as the end of a
 // sentence.
 func (d *Diagnosis) describeFindings(node lb.NodeName) (text string) {
+	if d.Survey.CutOff[node] {
+		return "; " + fitness.CutOffText
+	}
 	for _, f := range d.Survey.Known.Findings(node) {
 		text += "; " + f.Text
 	}

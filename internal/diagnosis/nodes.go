@@ -79,6 +79,8 @@ func (d *Diagnosis) nodeSummaries() []NodeSummary {
 func (d *Diagnosis) nodeState(n lb.Node) (string, Health) {
 	findings := d.Survey.Known.Findings(n.Name)
 	switch {
+	case d.Survey.CutOff[n.Name]:
+		return "cut off", Bad
 	case d.Survey.Dead[n.Name]:
 		return "does not answer", Bad
 	case !d.Ready[n.Name]:

@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -32,11 +33,11 @@ type Routes struct {
 	Unreadable []Unreadable `json:"unreadable,omitempty"`
 }
 
-// Routes returns the routes that the speakers compute from the configuration, sorted by peer and
-// prefix.
+// Routes returns the routes of the speakers, sorted by peer and prefix. They follow from the
+// configuration, and from what each speaker reports about its last choices.
 func (d *Diagnosis) Routes() Routes {
 	out := Routes{Unreadable: d.Unreadable}
-	out.Routes, _ = ComputeRoutes(d.View, d.WithEndpoints())
+	out.Routes, _ = ComputeRoutes(d.reportedView(), d.WithEndpoints())
 	sent, all := len(out.Routes), Count(len(out.Routes), "route", "routes")
 	if !d.Lacks("BGPSessionState") {
 		unknown := map[nodePeer]bool{}
@@ -58,6 +59,17 @@ func (d *Diagnosis) Routes() Routes {
 		out.Verdict = fmt.Sprintf("The routers get %s.", all)
 	}
 	return out
+}
+
+// reportedView returns the View with what the speakers say about their present routes. A node that
+// reports that it is cut off runs, although it does not answer the others.
+func (d *Diagnosis) reportedView() plan.View {
+	v := d.View
+	v.Sent = d.Survey.Sent
+	if v.Speakers != nil {
+		v.Speakers = lb.SortedSet(slices.AppendSeq(slices.Clone(v.Speakers), maps.Keys(d.Survey.CutOff)))
+	}
+	return v
 }
 
 // removeUnsent moves nodes whose session is down from Nodes to NotSentBy. It returns the number of

@@ -67,7 +67,7 @@ type nodePeer struct {
 // IsSessionDown reports whether the BGP session between a node and a peer is known to be down.
 // A speaker that has died cannot report that.
 func (d *Diagnosis) IsSessionDown(node lb.NodeName, peer lb.PeerName) bool {
-	return d.Survey.Dead[node] || d.known.Stopped[node] || d.known.Sessions.WhyDown(node, peer, outlook.AnyFamily) != ""
+	return d.mayBeOff(node) || d.known.Stopped[node] || d.known.Sessions.WhyDown(node, peer, outlook.AnyFamily) != ""
 }
 
 // BGPSessions returns the sessions that speakers report, and the expected sessions that have no report.
@@ -123,10 +123,10 @@ func (d *Diagnosis) reportedSession(s v1beta1.BGPSessionStateStatus) Session {
 	case known && !ready:
 		out.State = "Unknown"
 		out.Problem = sessionDown(out, string(lb.NodeNotReady), "the node is NotReady")
-	case d.Survey.Dead[out.Node]:
+	case d.mayBeOff(out.Node):
 		out.State = "Unknown"
 		out.Problem = sessionDown(out, string(lb.NodeDead), "the node does not answer the other nodes")
-		out.Problem.Remedy = "Start that node again."
+		out.Problem.Remedy = lb.CheckSilentNode + "."
 	case d.known.Stopped[out.Node]:
 		out.State = "Unknown"
 		out.Problem = sessionDown(out, string(lb.NoSpeaker), "the speaker does not run")

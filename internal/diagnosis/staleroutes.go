@@ -149,7 +149,7 @@ func (d *Diagnosis) speakerRan(node lb.NodeName) bool {
 func (d *Diagnosis) describeFailed(node lb.NodeName) string {
 	ready, isKnown := d.Ready[node]
 	switch {
-	case d.Survey.Dead[node]:
+	case d.mayBeOff(node):
 		return "does not answer"
 	case isKnown && !ready && d.HeartbeatAges[node] > heartbeatInterval: // else its kubelet lives
 		return "is NotReady"

@@ -178,10 +178,11 @@ func (d *Diagnosis) nodeVerdicts(s Service, addresses []Address) []NodeVerdict {
 	}
 	service := plan.WithEndpoints(s.Service, d.Endpoints[s.Key])
 	sharers := sharersOf(s.Service, d.WithEndpoints())
+	view := d.reportedView()
 	out := make([]NodeVerdict, len(d.View.Nodes))
 	for i, n := range d.View.Nodes {
 		out[i].Node = n.Name
-		if d.Survey.Dead[n.Name] {
+		if d.mayBeOff(n.Name) {
 			out[i] = deadNodeVerdict(n.Name, len(layer2) > 0, len(bgp) > 0)
 			continue
 		}
@@ -189,12 +190,22 @@ func (d *Diagnosis) nodeVerdicts(s Service, addresses []Address) []NodeVerdict {
 			out[i].Layer2 = describeLayer2(n.Name, addresses, d.Planner.ExplainNode(n.Name, service))
 		}
 		if len(bgp) > 0 {
-			verdict, isUnfit := PlannerOf(n.Name, d.View).ExplainNodeOverBGP(service, sharers...)
+			verdict, isUnfit := PlannerOf(n.Name, view).ExplainNodeOverBGP(service, sharers...)
 			out[i].BGP = describeBGP(n.Name, d.known.Sessions, verdict, isUnfit)
 			out[i].BGP += d.describeFindings(n.Name)
+			if d.mayStillAdvertise(n.Name, s) {
+				out[i].BGP = "unknown, because the node is NotReady; if it runs, it may still advertise the Service"
+			}
 		}
 	}
 	return out
+}
+
+// mayStillAdvertise reports whether the last report of a NotReady node has the routes of a Service.
+// A speaker without the API server keeps its sessions, and cannot report what it sends.
+func (d *Diagnosis) mayStillAdvertise(node lb.NodeName, s Service) bool {
+	isItsReport := func(a outlook.Announcer) bool { return a.Node == node && !a.OverLayer2() }
+	return !d.Ready[node] && slices.ContainsFunc(d.Announcers[s.Key], isItsReport)
 }
 
 func deadNodeVerdict(node lb.NodeName, layer2, bgp bool) NodeVerdict {

@@ -48,6 +48,16 @@ func (nodes Nodes) contain(matches func(Node) bool) bool {
 // has seen a change that breaks its rules.
 func OutdatedRules() Verdict { return Verdict{Grade: Unfit, Reason: lb.APIServerLost, Text: apiLost} }
 
+// CutOff is the verdict of a node about itself while it reaches no other node. It assumes that the
+// others work. If they are cut off, too, all routes are the last choice, and so equal again.
+func CutOff(name lb.NodeName, d Demand) Verdict {
+	needsNoOtherNode := Comparison{demand: d}.pathsOf(name).remote == 0
+	if needsNoOtherNode {
+		return Verdict{}
+	}
+	return Verdict{Grade: Unfit, Reason: lb.PodNetworkFailed, Text: CutOffText}
+}
+
 // Demand is what one address of a Service needs from a node.
 type Demand struct {
 	Service lb.Service

@@ -18,6 +18,8 @@
 // the last node is never dropped. Only the signs of the address's own IP family count. A check that
 // has no result, or has never had an answer, makes no node unfit.
 //
+// A node that reaches no other node has nobody to compare itself with: see [CutOff].
+//
 // # Signs
 //
 //	sign                              doubtful            unfit
@@ -67,6 +69,8 @@
 //     at once, delete the address from its ARP or neighbor cache. Services with
 //     externalTrafficPolicy: Local do not suffer.
 //   - A missing route to the pods of one node counts after 5 s.
+//   - If all nodes of a cluster are cut off from each other, all their routes are the last choice.
+//     An address that a second cluster also advertises then moves there.
 //   - A node that has lost kube-proxy's rules is only reported, and keeps its addresses, while any
 //     speaker runs that does not check these rules.
 //   - Beside MetalLB's speakers, only NetworkUnavailable counts over layer 2.

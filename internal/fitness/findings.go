@@ -12,6 +12,9 @@ const (
 	noPodNetworkWorks  = "its check of the pod network fails, and works on no node: the pod network is down, or a firewall drops the check"
 )
 
+// CutOffText describes a node that reaches no other node, like the text of a Finding.
+const CutOffText = "it is cut off from the other nodes"
+
 func proxyText(s Signs) string {
 	switch {
 	case s.ProxyStalled.Has(true):

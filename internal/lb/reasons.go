@@ -158,6 +158,10 @@ var sourceReasons = ReasonGroup{
 const UseOtherProxyMode = "Use a pool with free addresses; " +
 	"or set the mode of kube-proxy to nftables or iptables, and delete the link kube-ipvs0 or kube-dummy-if on each node."
 
+// CheckSilentNode begins the remedy for a node that does not answer. Nothing shows from outside
+// whether it is off, or only cut off.
+const CheckSilentNode = "If that node runs, check the link that has its InternalIP, and otherwise start it"
+
 var announcementReasons = ReasonGroup{
 	Title: "Announcement of a Service",
 	Where: "events and condition metallb.io/Announced of the Service; logs of the speakers",
@@ -218,7 +222,7 @@ var announcementReasons = ReasonGroup{
 		{
 			NodeDead, "A node does not answer the other nodes, " +
 				"and has Pods that the Service still uses, or is the only node that can announce it.",
-			"Start that node again; to survive this, run Pods on at least two nodes.",
+			CheckSilentNode + "; to survive this, run Pods on at least two nodes.",
 		},
 		{
 			NoSpeaker, "No selected node runs a live speaker, or, as the reason of a takeover, " +

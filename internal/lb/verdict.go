@@ -84,8 +84,10 @@ type BGPVerdict struct {
 	// Skipped holds the addresses that this node cannot advertise, if it advertises another address
 	// of the Service.
 	Skipped []SkippedAddress
-	Reason  Reason
-	Message string
+	// LastChoice holds the addresses whose routes are the last choice because this node is not fit.
+	LastChoice []netip.Addr
+	Reason     Reason
+	Message    string
 }
 
 // AdvertisedRoute is one route of a Service, together with the peers that get the route.
@@ -112,7 +114,9 @@ func (v BGPVerdict) Peers() []PeerName {
 
 // Equal reports whether all fields are equal.
 func (v BGPVerdict) Equal(o BGPVerdict) bool {
-	return v.Reason == o.Reason && v.Message == o.Message && slices.Equal(v.Skipped, o.Skipped) && slices.EqualFunc(v.Routes, o.Routes, AdvertisedRoute.Equal)
+	sameReason := v.Reason == o.Reason && v.Message == o.Message
+	sameAddresses := slices.Equal(v.Skipped, o.Skipped) && slices.Equal(v.LastChoice, o.LastChoice)
+	return sameReason && sameAddresses && slices.EqualFunc(v.Routes, o.Routes, AdvertisedRoute.Equal)
 }
 
 // Equal reports whether route and peers are equal.

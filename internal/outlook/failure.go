@@ -150,6 +150,27 @@ func (s Survey) unfit(svc plan.ServiceEndpoints, e Entrance) map[lb.NodeName]str
 	return out
 }
 
+// lastChoice is like unfit, for nodes that advertise an address over BGP. What a speaker says about
+// its routes comes before the comparison.
+func (s Survey) lastChoice(svc plan.ServiceEndpoints, e Entrance) map[lb.NodeName]string {
+	out := s.unfit(svc, e)
+	for _, node := range e.Nodes {
+		lastChoice, isKnown := s.Sent[node].IsLastChoice(e.Address)
+		switch {
+		case lastChoice && s.CutOff[node]:
+			out[node] = fitness.CutOffText
+		case lastChoice:
+			out[node] = cmp.Or(out[node], "it is not fit")
+		case isKnown:
+			delete(out, node)
+		}
+	}
+	if len(out) == len(e.Nodes) { // the routers then use them all
+		return nil
+	}
+	return out
+}
+
 // demandOf leaves out the endpoints that proxies do not use for an address.
 func demandOf(svc plan.ServiceEndpoints, a netip.Addr) fitness.Demand {
 	endpoints := slices.DeleteFunc(slices.Clone(svc.Endpoints), func(e lb.Endpoint) bool { return e.IPv6 != a.Is6() })

@@ -43,6 +43,10 @@ type Survey struct {
 	Known fitness.Nodes
 	// Dead has only the dead nodes, and WithoutAPI only the living ones that have lost the API server.
 	Dead, WithoutAPI map[lb.NodeName]bool
+	// CutOff has the Ready nodes that say that they reach no other node. They may count as dead, too.
+	CutOff map[lb.NodeName]bool
+	// Sent holds what the Ready nodes say about their routes. It is nil unless the survey is troubled.
+	Sent map[lb.NodeName]*report.Routes
 	// unforwarded has the messages about the networks whose packets a node does not forward.
 	unforwarded map[lb.NodeName][]unforwarded
 	troubled    bool
@@ -118,7 +122,28 @@ func (o *Observer) Observe(in Input, now fitness.Time) Survey {
 	o.records = records
 	o.faults = faults
 	s.troubled = len(s.Dead) > 0 || hasFinding(s.Known)
+	s.addOwnVerdicts(in)
 	return s
+}
+
+// addOwnVerdicts adds what the speakers have decided about their own nodes.
+func (s *Survey) addOwnVerdicts(in Input) {
+	s.CutOff = map[lb.NodeName]bool{}
+	sent := map[lb.NodeName]*report.Routes{}
+	for name, r := range in.Reports {
+		mayBeStale := !in.Ready[name] || s.WithoutAPI[name]
+		if mayBeStale {
+			continue
+		}
+		if r.CutOff {
+			s.CutOff[name] = true
+		}
+		sent[name] = r.Routes
+		s.troubled = s.troubled || r.Routes.HasLastChoice()
+	}
+	if s.troubled {
+		s.Sent = sent
+	}
 }
 
 // Deadlines returns the times at which the nodes need another Observe, even if nothing changes.

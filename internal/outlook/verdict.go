@@ -172,13 +172,15 @@ func (c Cluster) entrances(svc plan.ServiceEndpoints, addresses []Address) (out 
 	for _, a := range addresses {
 		e := Entrance{Address: a.Address, Holders: slices.DeleteFunc(slices.Clone(a.Holders), c.isDead)}
 		// The speakers grade a node for each protocol separately: the two have different clients.
-		for _, nodes := range [][]lb.NodeName{a.Layer2, a.BGP} {
+		add := func(nodes []lb.NodeName, findAvoided func(plan.ServiceEndpoints, Entrance) map[lb.NodeName]string) {
 			living := slices.DeleteFunc(slices.Clone(nodes), c.isDead)
-			avoided := c.Survey.unfit(svc, Entrance{Address: a.Address, Nodes: living})
+			avoided := findAvoided(svc, Entrance{Address: a.Address, Nodes: living})
 			maps.Copy(unfit, avoided)
 			isAvoided := func(node lb.NodeName) bool { return avoided[node] != "" }
 			e.Nodes = append(e.Nodes, slices.DeleteFunc(living, isAvoided)...)
 		}
+		add(a.Layer2, c.Survey.unfit)
+		add(a.BGP, c.Survey.lastChoice)
 		out = append(out, e)
 	}
 	for _, e := range out {

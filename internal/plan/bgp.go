@@ -271,6 +271,9 @@ func (p *bgpPlanner) advertise(svc lb.Service, endpoints []lb.Endpoint, treat fu
 			v.Routes = append(v.Routes, lb.AdvertisedRoute{Peers: peers, Route: route})
 			advertised = true
 		}
+		if advertised && notFit {
+			v.LastChoice = append(v.LastChoice, addr)
+		}
 		switch {
 		case len(ads) == 0:
 			v.Skipped = append(v.Skipped, lb.SkippedAddress{Address: addr, Reason: lb.NoMatchingAdvertisement, Message: noAdvertisement})

@@ -97,6 +97,10 @@ func (p *Planner) BGPFitness(node lb.NodeName, s ServiceEndpoints, a netip.Addr)
 	if advice != nil && node == p.view.Node && advice.Outdated.Has(a) {
 		return fitness.OutdatedRules()
 	}
+	if p.view.CutOff && node == p.view.Node {
+		// What it knows about the others is out of date, so a comparison would mean nothing.
+		return fitness.CutOff(node, s.demand(a))
+	}
 	if !p.gradesDiffer || !p.view.Fitness.MayFault(node, s.demand(a)) {
 		return fitness.Verdict{}
 	}
@@ -143,31 +147,44 @@ func peersByNode(peers []lb.Peer) map[lb.NodeName][]*lb.Peer {
 // connections, so the result depends on the last verdict, "before". The argument "sharing" holds
 // other Services that may have the same addresses: the worst grade counts.
 func (p *Planner) GradedBGP(s ServiceEndpoints, before lb.BGPVerdict, sharing ...ServiceEndpoints) lb.BGPVerdict {
-	if !p.gradesDiffer && p.view.Advice == nil {
+	if !p.gradesDiffer && p.view.Advice == nil && !p.view.CutOff {
 		return p.BGP(s.Service, s.Endpoints)
 	}
 	return p.bgp(s.Service, s.Endpoints, func(a netip.Addr) treatment {
-		worst := p.BGPFitness(p.view.Node, s, a)
-		for _, other := range sharing {
-			if !slices.Contains(other.Service.Addresses, a) {
-				continue
-			}
-			if v := p.BGPFitness(p.view.Node, other, a); v.Grade > worst.Grade {
-				worst = v
-			}
-		}
-		return treatmentOf(worst, a, before)
+		return treatmentOf(p.worstGrade(a, s, sharing), a, before)
 	})
 }
 
-// ObservedBGP is GradedBGP for a program that does not know the last verdict of the node. It takes
-// the routes to be older than the signs. isUnfit means that the grade has changed the verdict.
+// worstGrade returns the worst grade of this node among the Services that have an address.
+func (p *Planner) worstGrade(a netip.Addr, s ServiceEndpoints, sharing []ServiceEndpoints) fitness.Verdict {
+	worst := p.BGPFitness(p.view.Node, s, a)
+	for _, other := range sharing {
+		if !slices.Contains(other.Service.Addresses, a) {
+			continue
+		}
+		if v := p.BGPFitness(p.view.Node, other, a); v.Grade > worst.Grade {
+			worst = v
+		}
+	}
+	return worst
+}
+
+// ObservedBGP is GradedBGP for another program than the node's speaker. The speaker's report says
+// which routes are the last choice. Without one, it takes the routes to be older than the signs.
+// isUnfit means that the grade has changed the verdict.
 func (p *Planner) ObservedBGP(s ServiceEndpoints, sharing ...ServiceEndpoints) (v lb.BGPVerdict, isUnfit bool) {
 	ifFit := p.BGP(s.Service, s.Endpoints)
-	if !p.gradesDiffer {
+	sent := p.view.Sent[p.view.Node]
+	if !p.gradesDiffer && !sent.HasLastChoice() {
 		return ifFit, false
 	}
-	v = p.GradedBGP(s, ifFit, sharing...)
+	v = p.bgp(s.Service, s.Endpoints, func(a netip.Addr) treatment {
+		t := treatmentOf(p.worstGrade(a, s, sharing), a, ifFit)
+		if lastChoice, isKnown := sent.IsLastChoice(a); isKnown {
+			t.lastChoice = lastChoice
+		}
+		return t
+	})
 	return v, !v.Equal(ifFit)
 }
 

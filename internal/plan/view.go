@@ -36,6 +36,11 @@ type View struct {
 	// Advice is nil unless this node has lost the API server, and another speaker tells it what has
 	// changed.
 	Advice *Advice
+	// CutOff means that this node reaches no other node.
+	CutOff bool
+	// Sent holds what the speakers report about their routes. It is nil in a speaker, and for a state
+	// that does not exist yet.
+	Sent map[lb.NodeName]*report.Routes
 	// Links are the links of this node.
 	Links []lb.Link
 	// Draining means that this node has just received the exclude label. The node keeps advertising

@@ -51,6 +51,11 @@ func decodeFields(in *v1beta1.NodeReport) Node {
 	n.NonStrictARP = in.NonStrictARP
 	n.GossipAddressLost = in.GossipAddressLost
 	n.WithoutAPI = decodeList(d, "nodesWithoutAPIServer", in.NodesWithoutAPIServer, decodeNodeName)
+	n.CutOff = in.CutOff
+	if r := in.Routes; r != nil {
+		lastChoice := decodeList(d, "routes.lastChoice", r.LastChoice, lb.ParseAddress)
+		n.Routes = &Routes{LastChoice: lastChoice, Incomplete: r.Incomplete}
+	}
 	if s := in.Signs; s != nil {
 		n.Signs = decodeSigns(s)
 		n.Signs.Routes.IPv4 = d.routes("signs.podRoutesIPv4", s.PodRoutesIPv4)

@@ -40,6 +40,13 @@ func Encode(n Node, pod string) *v1beta1.NodeReport {
 	out.NonStrictARP = n.NonStrictARP
 	out.GossipAddressLost = n.GossipAddressLost
 	out.NodesWithoutAPIServer = encodeList(n.WithoutAPI, maxItems, encodeName)
+	out.CutOff = n.CutOff
+	if r := n.Routes; r != nil {
+		out.Routes = &v1beta1.RoutesReport{
+			LastChoice: encodeList(r.LastChoice, maxItems, encodeAddress),
+			Incomplete: r.Incomplete || len(r.LastChoice) > maxItems,
+		}
+	}
 	if !n.Started.IsZero() {
 		out.StartTime = &metav1.Time{Time: n.Started.Truncate(time.Second)} // the API server stores whole seconds
 	}

@@ -2,6 +2,7 @@ package report
 
 import (
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/herald-lb/herald/internal/fitness"
@@ -33,6 +34,10 @@ type Node struct {
 	Signs fitness.Signs
 	// WithoutAPI lists the other nodes whose speakers have lost the API server.
 	WithoutAPI []lb.NodeName
+	// CutOff means that the node reaches no other node.
+	CutOff bool
+	// Routes is nil for an older speaker, and while the speaker starts.
+	Routes *Routes
 	// Unforwarded lists announced addresses whose packets the kernel does not forward. Readers get
 	// the first of each network: see [Node.NetworkOf].
 	Unforwarded []Unforwarded
@@ -90,6 +95,26 @@ type Links struct {
 	// NotForwarding lists the sysctls that turn the forwarding of packets off: see
 	// [lb.ForwardingSetting].
 	NotForwarding []string
+}
+
+// Routes says which BGP routes of a node are the last choice because the node is not fit. Nil means
+// that this is unknown.
+type Routes struct {
+	LastChoice []netip.Addr
+	// Incomplete means that LastChoice lacks some addresses.
+	Incomplete bool
+}
+
+// HasLastChoice reports whether any route is known to be the last choice.
+func (r *Routes) HasLastChoice() bool { return r != nil && len(r.LastChoice) > 0 }
+
+// IsLastChoice reports whether the routes of an address are the last choice.
+func (r *Routes) IsLastChoice(a netip.Addr) (lastChoice, isKnown bool) {
+	if r == nil {
+		return false, false
+	}
+	listed := slices.Contains(r.LastChoice, a)
+	return listed, listed || !r.Incomplete
 }
 
 // Unforwarded is an address whose packets do not reach the pods. Message gives the cause and the

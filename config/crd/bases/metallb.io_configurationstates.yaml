@@ -215,6 +215,10 @@ spec:
                     maxItems: 256
                     type: array
                     x-kubernetes-list-type: atomic
+                  cutOff:
+                    description: CutOff is true while the node reaches no other node.
+                      It is absent before version 7.
+                    type: boolean
                   filter:
                     description: |-
                       Filter says whether the node can keep clients away from the pods of a dead node. It is absent
@@ -502,6 +506,24 @@ spec:
                     description: ProxyDown is true while the health check of kube-proxy
                       fails.
                     type: boolean
+                  routes:
+                    description: |-
+                      Routes describes the BGP routes that the node sends. It is absent while the speaker starts, and
+                      before version 7.
+                    properties:
+                      incomplete:
+                        description: Incomplete is true if there are more such addresses
+                          than the list can hold.
+                        type: boolean
+                      lastChoice:
+                        description: LastChoice lists the addresses of these routes.
+                        items:
+                          maxLength: 45
+                          type: string
+                        maxItems: 128
+                        type: array
+                        x-kubernetes-list-type: atomic
+                    type: object
                   secondChance:
                     description: |-
                       SecondChance says whether the node passes the TCP segments of unknown connections to other

@@ -7,6 +7,7 @@
 //	text.go    How do signs travel?
 //	routes.go  How do missing routes travel?
 //	freeze.go  Does a node hang, or only its speaker?
+//	cutoff.go  Is this node cut off from the others?
 package grading
 
 import (
@@ -29,6 +30,9 @@ type Grades struct {
 	// HasMetalLB means that a node with a speaker of MetalLB forwards packets. All speakers then elect
 	// as that one does.
 	HasMetalLB bool
+	// CutOff means that this node has lost its way to all other nodes. Only BGP goes by that: over
+	// layer 2, the other nodes take its addresses.
+	CutOff bool
 	// WithoutAPI lists the other nodes whose speakers say that they have lost the API server, sorted.
 	WithoutAPI []lb.NodeName
 }
@@ -58,6 +62,8 @@ type Grader struct {
 
 	// own holds the signs of this node.
 	own ownSigns
+	// cutOffAt is the time from which the present isolation counts, or 0.
+	cutOffAt liveness.Time
 	// records holds the history of each node's signs. SetNodes forgets the nodes that are gone.
 	records map[lb.NodeName]*fitness.Record
 	// freezes has an entry for each node whose kube-proxy has been asked. It is deleted when a
@@ -111,6 +117,8 @@ func (g *Grader) Update(now liveness.Time, v *liveness.View) Result {
 	}
 	before := g.grades
 	g.grades = Grades{Nodes: before.Nodes, Gossips: v.Gossips}
+	g.grades.CutOff = g.updateCutOff(v)
+	g.out.Regraded = g.grades.CutOff != before.CutOff
 	for _, n := range v.Others {
 		g.grades.HasMetalLB = g.grades.HasMetalLB || n.IsMetalLB && n.Forwards
 		if n.Alive && !n.Failed && API(n).IsBad() {

@@ -179,11 +179,15 @@ func (m *Machine) updateSelf() liveness.Changes {
 
 // updateGrades reports whether any election may now have another result.
 func (m *Machine) updateGrades() (matters bool) {
-	withoutAPI := m.grader.Grades().WithoutAPI
+	before := m.grader.Grades()
 	r := m.grader.Update(m.now, m.nodes)
 	m.recheckAt(r.Next)
 	m.out.Regraded = m.out.Regraded || r.Regraded
-	if !slices.Equal(withoutAPI, m.grader.Grades().WithoutAPI) {
+	now := m.grader.Grades()
+	if before.CutOff != now.CutOff {
+		m.out.StatusChanged = true
+	}
+	if !slices.Equal(before.WithoutAPI, now.WithoutAPI) {
 		m.out.StatusChanged = true
 	}
 	for _, n := range r.AskProxies {
@@ -212,6 +216,8 @@ type Status struct {
 	Signs fitness.Signs
 	// WithoutAPI lists the other nodes that have lost the API server, sorted.
 	WithoutAPI []lb.NodeName
+	// CutOff means that this node reaches no other node.
+	CutOff bool
 	// Conflicts lists other machines that use addresses of Services.
 	Conflicts []lb.Conflict
 	// Probed answers the last [Probe], or shows its progress.
@@ -221,7 +227,8 @@ type Status struct {
 // Status returns the current status. The caller must not change it.
 func (m *Machine) Status() Status {
 	found := m.detector.Status()
-	return Status{m.tracker.Status(), m.grader.Reported(), m.grader.Grades().WithoutAPI, found.Conflicts, found.Probed}
+	grades := m.grader.Grades()
+	return Status{m.tracker.Status(), m.grader.Reported(), grades.WithoutAPI, grades.CutOff, found.Conflicts, found.Probed}
 }
 
 // Nodes returns what is known about the nodes. It is valid until the next step.

@@ -53,6 +53,8 @@ type Reporter struct {
 	announced      *announcedAddresses
 	durations      *durations
 	hasSpeaker     func(lb.NodeName) bool
+	// lastChoice has the Services with routes that are the last choice.
+	lastChoice map[lb.ServiceKey][]netip.Addr
 	// layer2Started is set when layer 2 has decided about all Services.
 	layer2Started atomic.Bool
 	// failedOver counts the Services whose clients this node has just taken from a node that has
@@ -108,6 +110,7 @@ func New(l log.Logger, s Settings, c cluster.Cluster, events kube.Recorder, regi
 		announced:      &announcedAddresses{node: s.Node, addresses: map[announcedService][]netip.Addr{}},
 		durations:      newDurations(registry, func(t takeover) { t.report(events, s.Node) }),
 		hasSpeaker:     hasSpeaker,
+		lastChoice:     map[lb.ServiceKey][]netip.Addr{},
 		added:          wake.New(),
 	}
 }
@@ -253,6 +256,9 @@ func (r *Reporter) ReportPending(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
+		if len(result.bgp) > 0 || result.bgpComplete {
+			r.reportRoutes(result.bgp)
+		}
 		// Moves are reported last, because client-go drops events when there are too many at once.
 		// The other events matter more.
 		for _, move := range result.moves {
@@ -290,6 +296,7 @@ func (r *Reporter) reportNode(s ownership.Status) {
 		n.ProxyDown = s.Signs.Proxy == fitness.Failed
 		n.Signs = s.Signs
 		n.WithoutAPI = s.WithoutAPI
+		n.CutOff = s.CutOff
 		n.LossyPaths = s.LossyPaths
 	})
 	r.ReportNodeProblems(lb.ProxyFailed, slices.Concat(
@@ -354,6 +361,24 @@ func (r *Reporter) reportBGP(c BGPChange) {
 	if now.Reason == lb.ConflictingAdvertisements && before.Reason != lb.ConflictingAdvertisements {
 		r.logFailure(c.Key, bgpProtocol, now.Reason, now.Message)
 	}
+}
+
+// reportRoutes says which routes are the last choice. No other program can compute that: it depends
+// on what this speaker hears, and on the routes that it had before.
+func (r *Reporter) reportRoutes(changes []BGPChange) {
+	for _, c := range changes {
+		delete(r.lastChoice, c.Key)
+		if len(c.Now.LastChoice) > 0 {
+			r.lastChoice[c.Key] = c.Now.LastChoice
+		}
+	}
+	var all []netip.Addr
+	for _, addresses := range r.lastChoice {
+		all = append(all, addresses...)
+	}
+	slices.SortFunc(all, netip.Addr.Compare)
+	routes := report.Routes{LastChoice: slices.Compact(all)}
+	r.state.UpdateNode(func(n *report.Node) { n.Routes = &routes })
 }
 
 // reportAnnouncement logs which addresses or prefixes a protocol announces. It also records an

@@ -60,7 +60,7 @@ func (d *decisions) setGrades(g ownership.Grades) (matters bool) {
 
 func (d *decisions) replan() {
 	v := withGrades(d.view, d.grades)
-	d.graded = v.Advice != nil || v.Fitness.MayDiffer()
+	d.graded = v.Advice != nil || v.CutOff || v.Fitness.MayDiffer()
 	d.planner = plan.New(v)
 }
 

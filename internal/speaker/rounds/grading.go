@@ -105,6 +105,7 @@ func (h *history) keepsRoutes(own fitness.Signs) bool {
 // the view may be newer.
 func withGrades(v plan.View, g ownership.Grades) plan.View {
 	v.Advice = g.Advice
+	v.CutOff = g.CutOff
 	v.Fitness = fitness.Nodes{}
 	if g.Gossips {
 		v.Speakers = slices.Sorted(maps.Keys(g.Nodes))

@@ -57,3 +57,37 @@ func TestWhenAFailedKubeProxyMarksTheRoutes(t *testing.T) {
 		}
 	}
 }
+
+func TestANodeThatIsCutOffMarksTheRoutesThatNeedOtherNodes(t *testing.T) {
+	here := lb.Endpoint{Node: "node-a", Serving: true}
+	there := lb.Endpoint{Node: "node-b", Serving: true}
+	for name, tc := range map[string]struct {
+		endpoints   []lb.Endpoint
+		local, want bool
+	}{
+		"pods on both nodes": {[]lb.Endpoint{here, there}, false, true},
+		"all pods are here":  {[]lb.Endpoint{here}, false, false},
+		"the policy Local":   {[]lb.Endpoint{here, there}, true, false},
+	} {
+		nodes := []lb.NodeName{"node-a", "node-b"}
+		d := newDecisions(nil, nothingMissing)
+		d.setView(plan.View{Node: "node-a", Nodes: []lb.Node{{Name: "node-a"}, {Name: "node-b"}}, Config: lb.Config{
+			Peers:             []lb.Peer{{Name: "tor", Nodes: nodes, Remote: lb.Remote{Address: netip.MustParseAddr("198.51.100.1")}}},
+			BGPAdvertisements: []lb.BGPAdvertisement{{Pools: []lb.PoolName{"blue"}, Nodes: nodes, AggregationLength: 32}},
+		}})
+		web := lb.Service{Key: speakertest.Key("web"), Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1")}, Pool: "blue"}
+		web.LocalTraffic = tc.local
+		services := servicestore.Services{web.Key: {Service: web, Endpoints: tc.endpoints}}
+		d.history.record(services, time.Hour)
+		for _, cutOff := range []bool{false, true, false} {
+			d.setGrades(ownership.Grades{Grades: grading.Grades{Gossips: true, CutOff: cutOff, Nodes: fitness.Nodes{"node-a": {}}}})
+			d.decide(services)
+			routes := d.routes.Sessions(d.planner.Peers())[0].Routes
+			isReported := len(d.verdicts[web.Key].LastChoice) > 0
+			want := cutOff && tc.want
+			if len(routes) != 1 || routes[0].Terminating != want || isReported != want {
+				t.Errorf("%s, cut off %t: routes %+v, reported %t, want the last choice: %t", name, cutOff, routes, isReported, want)
+			}
+		}
+	}
+}
