@@ -35,7 +35,8 @@ func parsePeers(all *report, o Objects, refs references) []lb.Peer {
 		known := refs.withFallback(o.history.references[r.object])
 		secret := raw.Spec.PasswordSecret.Name
 		if secret != "" && !o.concernsNode(raw.Spec) { // only the speakers of its nodes read it
-			known.Secrets[secret] = placeholderSecret(secret)
+			// The peers share the map, and a peer of this node may name the same Secret.
+			known.Secrets = map[string]Secret{secret: placeholderSecret(secret)}
 		}
 		peer := parsePeer(r, *raw, known)
 		peer.Nodes = selectNodes(r.selectors("spec.nodeSelectors", raw.Spec.NodeSelectors), o.Nodes)

@@ -406,3 +406,20 @@ func TestConfigurationOfOneNode(t *testing.T) {
 		t.Errorf("problems (-want +got):\n%s", diff)
 	}
 }
+
+func TestPeersOfSeveralRacksShareASecret(t *testing.T) {
+	inZone := func(zone, address string) v1beta2.BGPPeer {
+		return peer(zone, address, spec(func(s *v1beta2.BGPPeerSpec) {
+			s.NodeSelectors = selecting("zone=" + zone)
+			s.PasswordSecret.Name = "shared"
+		}))
+	}
+	c, _ := config.Parse(config.Objects{
+		Node: "b", Nodes: []lb.Node{node("a", "zone=z1"), node("b", "zone=z2")},
+		Peers:   []v1beta2.BGPPeer{inZone("z1", "192.0.2.1"), inZone("z2", "192.0.2.2")},
+		Secrets: []config.Secret{{Name: "shared", Type: "kubernetes.io/basic-auth", Password: "hunter2"}},
+	})
+	if len(c.Peers) != 2 || c.Peers[1].Password != "hunter2" {
+		t.Errorf("the peer of the node lacks the password of the Secret: %+v", c.Peers)
+	}
+}
