@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -67,7 +66,8 @@ func onlyOn(node lab.Host) string {
 	return fmt.Sprintf("nodeSelectors: [{matchLabels: {kubernetes.io/hostname: %s}}]", node)
 }
 
-// Each step begins with the state that the previous one has left.
+// Each step begins with the state that the previous one has left. The steps remove default routes
+// and move a node to another rack. So they need a management network, which the fabric lacks.
 func TestOnePeerForAllRacks(t *testing.T) {
 	racks := buildRacks(t)
 	for _, step := range []struct {
@@ -90,7 +90,9 @@ func TestOnePeerForAllRacks(t *testing.T) {
 }
 
 func buildRacks(t *testing.T) [2]rack {
-	ctx := herald.Begin(t, cluster)
+	ctx := startLab(t, "")
+	must.Succeed(t, herald.InstallLight(ctx, cluster, root))
+	must.Succeed(t, herald.DeployWeb(ctx, cluster, routedObjects))
 	racks := [2]rack{{router.NewFRR(cluster, lab.Router), 1, lab.Far}, {router.NewFRR(cluster, lab.Router2), 2, lab.Far2}}
 	for _, node := range cluster.NodeNames() {
 		runIP(ctx, t, node, "route del default", "route del 192.168.20.0/24", "route del 192.168.30.0/24")
@@ -316,13 +318,6 @@ func kubectl(ctx context.Context, t *testing.T, arguments string) {
 	}
 }
 
-// wordsOf runs a command, and returns its output with single spaces between the words. The output
-// describes a failure, too.
-func wordsOf(command *exec.Cmd) string {
-	output, _ := command.CombinedOutput()
-	return strings.Join(strings.Fields(string(output)), " ")
-}
-
 func get(arguments string) func(context.Context) string {
 	return func(ctx context.Context) string {
 		return wordsOf(cluster.Kubectl(ctx, strings.Fields("-n metallb-system get "+arguments)...))
@@ -330,18 +325,3 @@ func get(arguments string) func(context.Context) string {
 }
 
 var sessionStates = get("bgpsessionstates -o custom-columns=:.status.node,:.status.bgpPeer,:.status.peer,:.status.nodeASN,:.status.bgpStatus,:.status.bfdStatus")
-
-func plugin(arguments ...string) func(context.Context) string {
-	return func(ctx context.Context) string {
-		command, err := cluster.Command(ctx, lab.Client, slices.Concat([]string{herald.Plugin(root), "--kubeconfig", cluster.Kubeconfig()}, arguments)...)
-		if err != nil {
-			return err.Error()
-		}
-		return wordsOf(command)
-	}
-}
-
-func awaitText(ctx context.Context, t *testing.T, run func(context.Context) string, texts ...string) {
-	t.Helper()
-	must.Succeed(t, herald.AwaitTexts(ctx, run, texts...))
-}
