@@ -131,10 +131,6 @@ func (t *trial) up(ctx context.Context, o lab.Options) (err error) {
 
 // install replaces the lab by a new one with Herald and with further objects.
 func (t *trial) install(ctx context.Context, o lab.Options, objects string) error {
-	manifest, err := t.manifest()
-	if err != nil {
-		return err
-	}
 	if err := t.up(ctx, o); err != nil {
 		return err
 	}
@@ -143,6 +139,17 @@ func (t *trial) install(ctx context.Context, o lab.Options, objects string) erro
 			return err
 		}
 	}
+	if err := t.installHerald(ctx); err != nil {
+		return err
+	}
+	return t.apply(ctx, objects)
+}
+
+func (t *trial) installHerald(ctx context.Context) error {
+	manifest, err := t.manifest()
+	if err != nil {
+		return err
+	}
 	if err := t.cluster.Apply(ctx, manifest); err != nil {
 		return err
 	}
@@ -150,7 +157,7 @@ func (t *trial) install(ctx context.Context, o lab.Options, objects string) erro
 		return err
 	}
 	t.progress("Herald is ready")
-	return t.apply(ctx, objects)
+	return nil
 }
 
 // manifest returns the manifest of the tested commit. With -profile, the programs serve profiles.

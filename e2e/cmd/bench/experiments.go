@@ -133,6 +133,10 @@ var experiments = []experiment{
 		measure: sideBySide(stayOpen(likeFlannel), stayOpen(likeCalico)),
 	},
 	{
+		name: "racks", what: "three racks behind a spine, 11 changes and faults: connections that fail, break or hang",
+		simulated: lightNodes, compared: true, together: true, measure: racks,
+	},
+	{
 		name: "ingress-update", what: "rolling updates of Traefik with policy Local: downloads that fail",
 		simulated: lightNodes, compared: true, together: true, runs: 2,
 		measure: sideBySide(ingressUpdate(likeFlannel), ingressUpdate(likeCalico)),
