@@ -71,9 +71,12 @@ func IsMarkedInvalid(o Object) bool {
 }
 
 // edited reports whether an object was created (before == nil) or deleted (after == nil), or
-// whether its spec or labels differ.
+// whether its spec, its labels or [RoutedAnnotation] differ.
 func edited(before, after metav1.Object) bool {
 	if before == nil || after == nil || !maps.Equal(before.GetLabels(), after.GetLabels()) {
+		return true
+	}
+	if isRouted(before) != isRouted(after) {
 		return true
 	}
 	// After a gap in a watch, the same generation may belong to a recreated object. After a restore

@@ -284,6 +284,7 @@ func TestChanged(t *testing.T) {
 		"only the spec":          {func(p *v1beta1.IPAddressPool) { p.Spec.Addresses = []string{"192.0.2.0/25"} }, true},
 		"the UID":                {func(p *v1beta1.IPAddressPool) { p.UID = "recreated" }, true},
 		"the labels":             {func(p *v1beta1.IPAddressPool) { p.Labels = map[string]string{"a": "b"} }, true},
+		"the annotation routed":  {func(p *v1beta1.IPAddressPool) { p.Annotations = map[string]string{config.RoutedAnnotation: "true"} }, true},
 		"the last valid version": {func(p *v1beta1.IPAddressPool) { p.Status.LastValid = "{}" }, true},
 		"the rest of the status": {func(p *v1beta1.IPAddressPool) { p.Status.AssignedIPv4++ }, false},
 	} {

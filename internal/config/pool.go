@@ -84,6 +84,7 @@ func parsePool(r *objectReport, raw v1beta1.IPAddressPool, namespaces []Namespac
 		AutoAssign:    raw.Spec.AutoAssign == nil || *raw.Spec.AutoAssign,
 		AvoidBuggyIPs: raw.Spec.AvoidBuggyIPs,
 		AnswerPing:    raw.Spec.AnswerPing,
+		Routed:        isRouted(&raw),
 
 		AnnouncedExternally:    raw.Spec.AnnouncedExternally,
 		AllowClusterAddresses:  raw.Spec.AllowClusterAddresses,

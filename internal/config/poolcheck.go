@@ -35,7 +35,6 @@ func (w PoolWarning) Covers(a netip.Addr) bool {
 // networks. It is silent about what the speakers have not reported yet.
 func (o Objects) CheckPools(c lb.Config) (out []PoolWarning) {
 	networks := o.surveyNetworks()
-	routed := o.routedPools()
 	ads := c.AdvertisementsByPool()
 	for _, pool := range c.Pools {
 		check := poolCheck{pool: pool, ads: ads[pool.Name]}
@@ -44,7 +43,7 @@ func (o Objects) CheckPools(c lb.Config) (out []PoolWarning) {
 		check.clusterAddresses()
 		check.externalAnnouncer()
 		usable := check.families(check.specialRanges(), o.HasFamily)
-		check.advertisements(c, usable, networks, routed[pool.Name])
+		check.advertisements(c, usable, networks)
 		out = append(out, check.warnings...)
 	}
 	return out

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"go4.org/netipx"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/herald-lb/herald/internal/lb"
 )
@@ -15,13 +16,7 @@ import (
 // they need not be in a network of the nodes.
 const RoutedAnnotation = "metallb.io/routed"
 
-func (o Objects) routedPools() map[lb.PoolName]bool {
-	out := map[lb.PoolName]bool{}
-	for i := range o.Pools {
-		out[lb.PoolName(o.Pools[i].Name)] = o.Pools[i].Annotations[RoutedAnnotation] == "true"
-	}
-	return out
-}
+func isRouted(pool metav1.Object) bool { return pool.GetAnnotations()[RoutedAnnotation] == "true" }
 
 // networkSurvey says which nodes are in which networks.
 type networkSurvey struct {
@@ -116,16 +111,16 @@ func (s networkSurvey) describe(network netip.Prefix) string {
 
 // advertisements checks that clients find the addresses. A pool without any advertisement may just
 // have been created, and is left alone.
-func (c *poolCheck) advertisements(all lb.Config, addresses *netipx.IPSet, s networkSurvey, routed bool) {
+func (c *poolCheck) advertisements(all lb.Config, addresses *netipx.IPSet, s networkSurvey) {
 	layer2, overBGP := c.ads.Layer2, len(c.ads.BGP) > 0
 	switch {
 	case len(addresses.Ranges()) == 0:
-	case len(layer2) == 0 && overBGP && !routed:
+	case len(layer2) == 0 && overBGP && !c.pool.Routed:
 		c.onlyBGP(addresses, s)
 	case len(layer2) == 0 || !s.complete:
 	case !slices.ContainsFunc(layer2, s.hasLink):
 		c.withoutLink(layer2[0], s)
-	case routed || slices.ContainsFunc(layer2, s.namesPlainLink):
+	case c.pool.Routed || slices.ContainsFunc(layer2, s.namesPlainLink):
 	default:
 		c.leftOutNetworks(layer2, addresses, s)
 		if !overBGP {

@@ -93,6 +93,8 @@ type Pool struct {
 	Paused bool
 	// IgnoreConflicts turns off the search for other machines that use the addresses.
 	IgnoreConflicts bool
+	// Routed means that a router leads to the addresses, so a node outside their network can own them.
+	Routed bool
 	// AnswerPing lets the speakers answer echo requests for the announced addresses.
 	AnswerPing bool
 	// AnnouncedExternally is the field of the pool. See [Config.IsAnnouncedExternally] for its effect.

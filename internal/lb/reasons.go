@@ -230,8 +230,10 @@ var announcementReasons = ReasonGroup{
 			`Start a speaker on a selected node; "kubectl herald status" says why a Pod is missing or not Ready.`,
 		},
 		{
-			AnnounceFailed, "The node that should announce the Service has no usable network interface for it.",
-			"Check that the interface is up, and that spec.interfaces of the L2Advertisement names it.",
+			AnnounceFailed, "The node that should announce the Service has no usable network interface for it, " +
+				"or is outside the network of its address.",
+			"Do what the message says; otherwise, check that the interface is up, " +
+				"and that spec.interfaces of the L2Advertisement names it.",
 		},
 		{
 			NoMatchingPeer, "No selected BGPPeer on this node carries routes of the address's IP family.",

@@ -74,7 +74,7 @@ func (p *Planner) ExplainOwner(node lb.NodeName, svc lb.Service, a netip.Addr) (
 	if report.Networks != nil {
 		r = connection(p.selecting(svc, a), node, report.Networks, a)
 	}
-	if why := p.whyUnreachable(p.selecting(svc, a), node, a); why != "" {
+	if why := p.whyUnreachable(svc, p.selecting(svc, a), node, a); why != "" {
 		return 0, why
 	}
 	// That others lack the route to its pods makes a node no worse owner. It is often the best.

@@ -187,7 +187,7 @@ func (p *layer2Planner) announce(v *lb.Layer2Verdict, svc lb.Service, a netip.Ad
 		return
 	}
 	announcement := lb.Announcement{Address: a, Links: p.answeringLinks(a, links)}
-	if why := p.whyUnreachable(ads, p.view.Node, a); why != "" {
+	if why := p.whyUnreachable(svc, ads, p.view.Node, a); why != "" {
 		v.Skipped = append(v.Skipped, lb.SkippedAddress{Address: a, Reason: lb.AnnounceFailed, Message: why})
 		v.Unreachable = append(v.Unreachable, announcement)
 		return

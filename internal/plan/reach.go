@@ -77,7 +77,7 @@ func lostPlainLink(ads []l2Advertisement, node lb.NodeName, report Report, a net
 }
 
 // whyUnreachable returns why no client can reach an address on its owner, or "".
-func (p *layer2Planner) whyUnreachable(ads []l2Advertisement, owner lb.NodeName, a netip.Addr) string {
+func (p *layer2Planner) whyUnreachable(svc lb.Service, ads []l2Advertisement, owner lb.NodeName, a netip.Addr) string {
 	const lost = "node %s has lost its connection on the interface %s: check the cable and the switch port"
 	report := p.view.Reports[owner]
 	if setting := notForwarding(ads, owner, report, a); setting != "" {
@@ -111,7 +111,58 @@ func (p *layer2Planner) whyUnreachable(ads []l2Advertisement, owner lb.NodeName,
 	if link := lostPlainLink(ads, owner, report, a); link != "" && !p.inKnownNetwork(a) {
 		return fmt.Sprintf(lost+". If clients use another interface, name it in spec.interfaces of the L2Advertisement", owner, link)
 	}
-	return ""
+	return p.whyMisplaced(svc, ads, owner, a)
+}
+
+// whyMisplaced returns why the owner of an address is in the wrong network, or "". With the policy
+// Local, only nodes with pods can own it. Clients ask in the address's own network, where another
+// selected node is, unless the pool says that a router leads to the owner.
+func (p *layer2Planner) whyMisplaced(svc lb.Service, ads []l2Advertisement, owner lb.NodeName, a netip.Addr) string {
+	own := p.view.Reports[owner].Networks
+	if !svc.LocalTraffic || connection(ads, owner, own, a) != offLink || p.isRouted(svc, a) {
+		return ""
+	}
+	own = lb.Filter(own, func(n lb.Network) bool { return permits(ads, owner, n.Link) })
+	var inside []lb.NodeName
+	for _, node := range p.eligible {
+		networks := p.view.Reports[node].Networks
+		if !selectsNode(ads, node) || connection(ads, node, networks, a) != onLink {
+			continue
+		}
+		if mayShareLink(own, networks, a) {
+			return ""
+		}
+		inside = append(inside, node)
+	}
+	if len(inside) == 0 { // the pool then has a warning
+		return ""
+	}
+	const format = "externalTrafficPolicy is Local, and node %s with its pod is not in the network of %s: " +
+		"run pods on %s, for example by a node affinity, or set the policy to Cluster; " +
+		"if a router leads to that node, annotate the pool with metallb.io/routed=true"
+	return fmt.Sprintf(format, owner, a, lb.JoinNames(inside))
+}
+
+func (p *layer2Planner) isRouted(svc lb.Service, a netip.Addr) bool {
+	name := p.view.PoolOf(svc, a)
+	return slices.ContainsFunc(p.view.Config.Pools, func(pool lb.Pool) bool { return pool.Name == name && pool.Routed })
+}
+
+// mayShareLink reports whether a node outside the network of an address may still get the requests
+// for it. A link without an address can lead anywhere, and one LAN can carry several networks.
+func mayShareLink(outside, inside []lb.Network, a netip.Addr) bool {
+	leadsToClients := func(link string) bool {
+		return slices.ContainsFunc(inside, func(n lb.Network) bool { return n.Link == link && n.Contains(a) })
+	}
+	for _, own := range outside {
+		isOnTheirLink := func(n lb.Network) bool {
+			return n.Addr.Bits() > 0 && n.Addr.Masked() == own.Addr.Masked() && leadsToClients(n.Link)
+		}
+		if !lb.HasAddress(outside, own.Link) || slices.ContainsFunc(inside, isOnTheirLink) {
+			return true
+		}
+	}
+	return false
 }
 
 // notForwarding returns a sysctl that is 0, if the node forwards packets for an address on none of

@@ -69,8 +69,9 @@ func TestTheElectionPrefersReachableNodes(t *testing.T) {
 			all(c, lan, plan.Report{Networks: networks("eth0 192.168.7.1/24", "eth1 10.0.0.7/24")}, lan)
 			c.advertise(lb.L2Advertisement{Links: []string{"eth0"}, Nodes: []lb.NodeName{"node-b"}}, lb.L2Advertisement{Nodes: []lb.NodeName{"node-a", "node-c"}})
 		}, ownedBy("node-a")},
-		{"with externalTrafficPolicy Local, the node with the endpoint announces, even from another network", func(c *cluster) {
+		{"with externalTrafficPolicy Local, the node with the endpoint announces a routed pool from another network", func(c *cluster) {
 			all(c, lan, lan, other)
+			c.view.Config.Pools = []lb.Pool{{Name: c.svc.Pool, Routed: true}}
 			c.svc.LocalTraffic = true
 		}, ownedBy("node-c")},
 		{"preferences rank only the candidates", func(c *cluster) {

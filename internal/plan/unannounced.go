@@ -184,7 +184,7 @@ func (p *Planner) overLayer2(svc lb.Service) explanation {
 		return problem
 	}
 	if !p.anyLink(svc, ads, nodes) {
-		if why := p.whyUnreachable(ads, nodes[0], a); why != "" {
+		if why := p.whyUnreachable(svc, ads, nodes[0], a); why != "" {
 			return because(lb.AnnounceFailed, "%s", why)
 		}
 		message := "no selected node has a usable interface"
@@ -204,7 +204,7 @@ func (p *Planner) overLayer2(svc lb.Service) explanation {
 		if home, serves := find(best.nodes, svc.Homes.Of(a)); serves && p.view.spreads(svc) {
 			owner = home.node
 		}
-		if why := p.whyUnreachable(ads, owner, a); why != "" {
+		if why := p.whyUnreachable(svc, ads, owner, a); why != "" {
 			return why
 		}
 		interfaces := "its interfaces"
