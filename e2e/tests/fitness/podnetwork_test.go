@@ -56,6 +56,29 @@ func TestAFirewallDropsVXLAN(t *testing.T) {
 	s.awaitAnnounced()
 }
 
+// The node keeps its BGP session and the API server, as over a second uplink. It hears no other
+// node, so nothing tells it that their pod network works.
+func TestANodeIsCutOffButKeepsItsSession(t *testing.T) {
+	s := newSite(t, cluster, "cut-off")
+	s.addPods(s.others...)
+	s.exposeOnAll()
+
+	lost := time.Now()
+	s.filter(s.victim, `chain in {
+		type filter hook input priority 0
+		iifname != "eth0" accept
+		tcp sport { 179, 6443 } accept
+		drop
+	}`)
+	s.awaitNodes("the route", s.nextHops, s.others)
+	s.checkTime("the router left the node", lost)
+	s.awaitTold("why "+s.app+bgp, "the last choice for "+s.routed.String(), "it is cut off from the other nodes")
+	s.awaitTold("status", "The node runs.", problem)
+
+	s.must(s.shell(s.ctx, s.victim, "nft flush table inet fault"))
+	s.awaitServedBy(s.NodeNames()...)
+}
+
 func TestThePodNetworkStartsLateAfterAReboot(t *testing.T) {
 	s := newSite(t, cluster, "late")
 	s.addPods(s.others...)
