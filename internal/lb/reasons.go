@@ -311,7 +311,10 @@ var sessionReasons = ReasonGroup{
 			"Check that the router runs BGP; if the session has never worked, check peerPort, " +
 				"and that the router has this node as a neighbor.",
 		},
-		{NoRoute, "The node has no route to the router.", "Check peerAddress and the routes of the node."},
+		{
+			NoRoute, "The node has no route to the router.",
+			"Check the link to the router: its cable, switch port and address; then check the routes of the node.",
+		},
 		{NoAnswer, "The router does not answer.", "Check peerAddress, firewalls, and whether the router expects a TCP MD5 password."},
 		{
 			PasswordSuspected,
@@ -353,7 +356,11 @@ var sessionReasons = ReasonGroup{
 			ConflictingSession, "Another program on the node has a BGP session with the same router, or has had one since the speaker started.",
 			"If the program is a leftover, such as frr-k8s, remove it and restart the speaker; otherwise " + ShareRouter,
 		},
-		{SourceAddressMissing, "The node does not have the address in sourceAddress.", "Correct sourceAddress, or select only the nodes that have this address."},
+		{
+			SourceAddressMissing, "The node does not have the address in sourceAddress.",
+			"Correct or remove sourceAddress, or write one BGPPeer for each node; " +
+				"a node that no BGPPeer selects cannot take over the traffic.",
+		},
 		{
 			ProtocolError, "The router sent a message that violates the BGP specification, or the speaker could not build a message.",
 			"Read the error text, and check the software version of the router; if the text says \"internal error\", report a bug in Herald.",
