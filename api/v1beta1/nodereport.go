@@ -120,6 +120,15 @@ type NodeReport struct {
 	// +listType=atomic
 	Silences []SilenceReport `json:"silences,omitempty"`
 
+	// Unanswered lists the other nodes that do not answer, but are not in silences: the fault may be in
+	// the network, as when half of the nodes are silent. It is absent before version 7.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=128
+	// +kubebuilder:validation:items:MaxLength=253
+	// +listType=atomic
+	Unanswered []string `json:"unanswered,omitempty"`
+
 	// LossyPaths lists the paths to other nodes that steadily lose some pings. The fault may be at
 	// either end.
 	//

@@ -1457,6 +1457,11 @@ func (in *NodeReport) DeepCopyInto(out *NodeReport) {
 		*out = make([]SilenceReport, len(*in))
 		copy(*out, *in)
 	}
+	if in.Unanswered != nil {
+		in, out := &in.Unanswered, &out.Unanswered
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	if in.LossyPaths != nil {
 		in, out := &in.LossyPaths, &out.LossyPaths
 		*out = make([]LossyPathReport, len(*in))

@@ -10,6 +10,7 @@
 //   - Why can clients not reach a Service? why.go. faults.go finds the fault, and causes.go the
 //     remedy for a failed allocation.
 //   - What do the checks of the nodes show? fitness.go.
+//   - Which nodes are silent, but do not count as dead? silent.go.
 //   - Which node loses packets? packetloss.go.
 //   - Where does the filter for dead pods not work? filter.go.
 //   - Do open connections survive a move? survival.go. entries.go finds the nodes, and

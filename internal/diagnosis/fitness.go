@@ -86,7 +86,7 @@ func (d *Diagnosis) nodeFindings() (problems, notes []Problem) {
 			failed[lb.ProxyFailed] = true
 		}
 	}
-	problems = d.cutOffProblems()
+	problems = slices.Concat(d.cutOffProblems(), d.silenceProblems())
 	for _, reason := range []lb.Reason{lb.NodeDead, lb.ProxyFailed, lb.APIServerLost, lb.NodeNetworkUnavailable, lb.PodNetworkFailed} {
 		if failed[reason] {
 			problems = append(problems, d.findings(reason)...)

@@ -49,10 +49,14 @@ func (d *Diagnosis) nodeSummaries() []NodeSummary {
 		versions[lb.NodeName(pod.Spec.NodeName)] = versionOf(pod, Speaker)
 	}
 	someCannotGossip := len(d.withoutGossipAddress()) > 0
+	silent := d.silentNodes()
 	out := make([]NodeSummary, len(d.View.Nodes))
 	for i, n := range d.View.Nodes {
 		out[i] = NodeSummary{Node: n.Name, Version: versions[n.Name], OtherSpeakers: "unknown"}
 		out[i].State, out[i].Health = d.nodeState(n)
+		if len(silent[n.Name]) > 0 {
+			out[i].State, out[i].Health = "silent", Bad
+		}
 		if out[i].Health == Bad || d.Survey.WithoutAPI[n.Name] {
 			continue // the last report of the speaker is stale
 		}
@@ -67,7 +71,7 @@ func (d *Diagnosis) nodeSummaries() []NodeSummary {
 		switch {
 		case withoutGossip[n.Name]:
 			out[i].OtherSpeakers = "gossip is off"
-		case len(r.Problems[lb.SpeakersUnreachable]) > 0, someCannotGossip:
+		case len(r.Problems[lb.SpeakersUnreachable]) > 0, someCannotGossip, len(silent) > 0:
 			out[i].OtherSpeakers = "some not reached"
 		case r.Links != nil:
 			out[i].OtherSpeakers = "all reached"

@@ -52,6 +52,7 @@ func decodeFields(in *v1beta1.NodeReport) Node {
 	n.GossipAddressLost = in.GossipAddressLost
 	n.WithoutAPI = decodeList(d, "nodesWithoutAPIServer", in.NodesWithoutAPIServer, decodeNodeName)
 	n.CutOff = in.CutOff
+	n.Unanswered = decodeList(d, "unanswered", in.Unanswered, decodeNodeName)
 	if r := in.Routes; r != nil {
 		lastChoice := decodeList(d, "routes.lastChoice", r.LastChoice, lb.ParseAddress)
 		n.Routes = &Routes{LastChoice: lastChoice, Incomplete: r.Incomplete}

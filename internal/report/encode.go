@@ -41,6 +41,7 @@ func Encode(n Node, pod string) *v1beta1.NodeReport {
 	out.GossipAddressLost = n.GossipAddressLost
 	out.NodesWithoutAPIServer = encodeList(n.WithoutAPI, maxItems, encodeName)
 	out.CutOff = n.CutOff
+	out.Unanswered = encodeList(n.Unanswered, maxItems, encodeName)
 	if r := n.Routes; r != nil {
 		out.Routes = &v1beta1.RoutesReport{
 			LastChoice: encodeList(r.LastChoice, maxItems, encodeAddress),

@@ -36,6 +36,8 @@ type Node struct {
 	WithoutAPI []lb.NodeName
 	// CutOff means that the node reaches no other node.
 	CutOff bool
+	// Unanswered lists the silent nodes that are not in Silences. Herald does not act on it.
+	Unanswered []lb.NodeName
 	// Routes is nil for an older speaker, and while the speaker starts.
 	Routes *Routes
 	// Unforwarded lists announced addresses whose packets the kernel does not forward. Readers get

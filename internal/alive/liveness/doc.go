@@ -87,6 +87,8 @@
 //
 // # Rare cases: Failure detection
 //
+//   - A rack that is cut off takes over layer 2 addresses on its side. After the repair, kubectl
+//     herald failovers lists these moves, although the owner has served its clients all along.
 //   - A node waits up to 37 s after its link is back, if nobody answers pings on that link.
 //   - On an interface without an address, enable IPv6: without a link-local address, an isolated
 //     switch port takes about a second to notice, and only if the sysctl arp_ignore is 0.

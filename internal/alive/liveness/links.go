@@ -92,6 +92,8 @@ type ownLinks struct {
 	// silences holds this speaker's reports about other nodes as of the last update, for the
 	// Status.
 	silences []lb.Silence
+	// unanswered holds the silent nodes whose reports are held back, for the Status.
+	unanswered []lb.NodeName
 	// lossyPaths holds the paths that steadily lose pings as of the last update, for the Status.
 	lossyPaths []lb.LossyPath
 }

@@ -20,6 +20,9 @@ type Status struct {
 	Omitted []lb.Network
 	// Silences lists the nodes that this speaker has just lost, or has found again.
 	Silences []lb.Silence
+	// Unanswered lists the nodes that are silent, but not in Silences, because the fault may be here
+	// or soon be over. Only people are told.
+	Unanswered []lb.NodeName
 	// LossyPaths lists the paths to other nodes that steadily lose some pings.
 	LossyPaths []lb.LossyPath
 	// Gateways are the default gateways of this node.
@@ -66,6 +69,7 @@ func (t *Tracker) Status() Status {
 		Report:     t.me.health.Report,
 		Omitted:    t.own.omitted,
 		Silences:   t.own.silences,
+		Unanswered: t.own.unanswered,
 		LossyPaths: t.own.lossyPaths,
 		Gateways:   t.own.gateways,
 		Pinged:     slices.ContainsFunc(t.others, func(n *node) bool { return n.gossipPath.replies() }),

@@ -44,6 +44,7 @@ type witnessState struct {
 func (t *Tracker) updateSilences() {
 	t.updateCredibility()
 	var all []lb.Silence
+	var unanswered []lb.NodeName
 	after := t.position(t.me.Name)
 	closerWitnesses := 0
 	for i := range t.others {
@@ -53,14 +54,18 @@ func (t *Tracker) updateSilences() {
 			all = append(all, n.report)
 			t.recheckAt(n.reportEnds)
 		}
+		if n.reportDue != 0 && n.gossipPath.stillDown() {
+			unanswered = append(unanswered, n.Name)
+		}
 		if n.health.SpeakerUp && !n.isMetalLB() {
 			closerWitnesses++
 		}
 	}
-	if !slices.Equal(all, t.own.silences) {
+	if !slices.Equal(all, t.own.silences) || !slices.Equal(unanswered, t.own.unanswered) {
 		t.out.StatusChanged = true
 	}
 	t.own.silences = all
+	t.own.unanswered = unanswered
 }
 
 func (t *Tracker) updateCredibility() {

@@ -18,12 +18,12 @@ func TestASpeakerThatMayBeCutOffReportsNobody(t *testing.T) {
 	c := ip("10.0.0.3")
 	d := ip("10.0.0.4")
 	for name, tc := range map[string]struct {
-		silent []netip.Addr
-		want   string
+		silent           []netip.Addr
+		want, unanswered string
 	}{
-		"one node is silent":    {[]netip.Addr{b}, "[b]"},
-		"half of the nodes are": {[]netip.Addr{b, c}, "[]"},
-		"all other nodes are":   {[]netip.Addr{b, c, d}, "[]"},
+		"one node is silent":    {[]netip.Addr{b}, "[b]", "[]"},
+		"half of the nodes are": {[]netip.Addr{b, c}, "[]", "[b c]"},
+		"all other nodes are":   {[]netip.Addr{b, c, d}, "[]", "[b c]"}, // it watches two nodes
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := threeNodes(member("d", "10.0.0.4/16"))
@@ -39,6 +39,9 @@ func TestASpeakerThatMayBeCutOffReportsNobody(t *testing.T) {
 			}
 			if fmt.Sprint(got) != tc.want {
 				t.Errorf("reported %v, want %s", got, tc.want)
+			}
+			if got := f.Status().Unanswered; fmt.Sprint(got) != tc.unanswered {
+				t.Errorf("unanswered: %v, want %s", got, tc.unanswered)
 			}
 		})
 	}

@@ -297,6 +297,7 @@ func (r *Reporter) reportNode(s ownership.Status) {
 		n.Signs = s.Signs
 		n.WithoutAPI = s.WithoutAPI
 		n.CutOff = s.CutOff
+		n.Unanswered = s.Unanswered
 		n.LossyPaths = s.LossyPaths
 	})
 	r.ReportNodeProblems(lb.ProxyFailed, slices.Concat(

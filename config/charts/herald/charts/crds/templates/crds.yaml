@@ -2611,6 +2611,16 @@ spec:
                       results after it.
                     format: date-time
                     type: string
+                  unanswered:
+                    description: |-
+                      Unanswered lists the other nodes that do not answer, but are not in silences: the fault may be in
+                      the network, as when half of the nodes are silent. It is absent before version 7.
+                    items:
+                      maxLength: 253
+                      type: string
+                    maxItems: 128
+                    type: array
+                    x-kubernetes-list-type: atomic
                   unforwarded:
                     description: Unforwarded names, for each network and IP family,
                       one announced address whose packets the kernel does not forward.
