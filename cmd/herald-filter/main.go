@@ -53,10 +53,12 @@ func serve(socket string, forMigration bool) error {
 	if forMigration {
 		return passing.Serve(ctx, passing.SocketBeside(socket), passing.ForMigration)
 	}
+	// After "stop", a second SIGTERM would end the process before it has handed connections over.
+	ctx, endBoth := context.WithCancel(ctx)
 	ended := make(chan error)
 	go func() { ended <- filter.Serve(ctx, logger, socket) }()
 	go func() { ended <- passing.Serve(ctx, passing.SocketBeside(socket), passing.ForSpeaker) }()
 	first := <-ended
-	stop()
+	endBoth()
 	return errors.Join(first, <-ended)
 }

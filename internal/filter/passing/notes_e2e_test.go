@@ -153,3 +153,29 @@ func TestNotesAndNudgesAreBounded(t *testing.T) {
 		t.Errorf("%d nudges, want 1 to %d", sent, limit)
 	}
 }
+
+// The first ACKs get no reset, as if kube-proxy had chosen a pod of the dead node.
+func TestANoteOutlastsANudgeWithoutAReset(t *testing.T) {
+	l := newLAN(t, nft.IPv4, 3)
+	entry, dead := l.nodes[0], l.nodes[2]
+	conn := l.openAt(dead)
+	l.moveTo(entry)
+	l.mustAnswer(conn)
+	time.Sleep(short)
+	l.client.nft("table inet mute { chain c { type filter hook prerouting priority raw; tcp flags rst counter drop; }; }")
+	l.nodes[1].apply(l.stateOf(l.nodes[1], dead))
+	s := l.stateOf(entry, dead)
+	s.Nudge = true
+	l.await("the first reset", func() bool {
+		entry.apply(s)
+		return l.client.counter("mute") > 0
+	})
+	l.client.nft("delete table inet mute")
+	l.await("the end of the note", func() bool {
+		entry.apply(s)
+		return !entry.hasNoted(conn)
+	})
+	if err := listen(conn, short); !errors.Is(err, syscall.ECONNRESET) {
+		t.Errorf("got %v, want a reset", err)
+	}
+}

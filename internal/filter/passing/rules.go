@@ -63,6 +63,9 @@ type rules struct {
 	countPassed, countLap, countFlood, countOpened nft.Rule
 	// note and forget change the notes about the packet's connection.
 	note, forget nft.Rule
+	// forgetLost is like forget, except during nudges. kube-proxy may give the client's ACK to a
+	// dead pod, and the client then needs another nudge.
+	forgetLost nft.Rule
 }
 
 // ringRules are the matches for one ring.
@@ -118,6 +121,7 @@ func (t *rules) addParts() {
 	t.countFlood = t.Count(floodCounter, all.Accept())
 	t.countOpened = t.Count(openedCounter, all)
 	t.note, t.forget = t.addNotes()
+	t.forgetLost = all.Unless(t.Flags[2]).Then(t.forget...)
 }
 
 var (
@@ -154,20 +158,21 @@ func (t rules) addRing(r ringRules) []nft.Rule {
 	isHandOver := isOffer.Then(hasNoNumbers...)
 
 	segment := t.Chain(fmt.Sprint("segment", r.index),
-		isHandOver.Then(withRST...).Then(t.forget...).Drop(),
+		withRST.Then(t.forget...),
+		isOffer.Then(withRST...).Drop(),
 		isHandOver.Then(t.note...),
 		isOffer.Drop(),
 
 		// Another node has begun this lap, and has the note. Or it was this node, and nobody has
 		// taken the segment.
-		t.isInLap(r.Ring).Then(t.forget...),
+		t.isInLap(r.Ring).Then(t.forgetLost...),
 		t.ttl(expr.CmpOpEq, t.endTTL).Then(t.countLap...),
 		t.ttl(expr.CmpOpLte, t.endTTL).Accept(),
 		t.flooded.Then(t.countFlood...),
 		t.isInLap(r.Ring).Then(pass...),
 
 		// The segment comes from the client.
-		withRST.Then(t.forget...).Then(pass...),
+		withRST.Then(pass...),
 		withFIN.Then(pass...),
 		isInvalid.Then(doubtful...),
 		t.note,
@@ -193,7 +198,7 @@ func (t rules) isInLap(r Ring) nft.Rule { return t.ttl(expr.CmpOpLte, t.endTTL+l
 func (t rules) passOn(r Ring, offer nft.Rule) []nft.Rule {
 	holding := t.hold.Then(offer...)
 	if len(r.Carriers) == 0 {
-		return []nft.Rule{holding, t.forget}
+		return []nft.Rule{holding, t.forgetLost}
 	}
 	firstTTL := t.endTTL + len(r.Others) + 1
 	return []nft.Rule{

@@ -78,7 +78,7 @@ func (f *family) apply(s State, result *Result) error {
 		return f.refusal
 	}
 	wanted := content{rings: rings, drained: s.Drained}
-	if !f.renew(wanted, s.Hold, result) {
+	if !f.renew(wanted, s, result) {
 		if err := f.install(wanted, s); err != nil {
 			_ = f.remove() // the former rules may lead to nodes that are gone
 			f.refusal = fmt.Errorf("install the nftables table (this needs NET_ADMIN, and Linux 5.9 with "+
@@ -100,15 +100,15 @@ func (f *family) apply(s State, result *Result) error {
 }
 
 // renew reads the table and sets its flags. It reports whether the table has the wanted content.
-func (f *family) renew(wanted content, hold bool, result *Result) (isCurrent bool) {
+func (f *family) renew(wanted content, s State, result *Result) (isCurrent bool) {
 	if f.table == nil {
 		return false
 	}
 	answered, err := f.prober.answers(f.table)
 	result.Answered = append(result.Answered, answered...)
 	isCurrent = err == nil && f.equal(wanted)
-	if isCurrent || hold { // a transaction may have to wait for one of kube-proxy
-		isCurrent = f.table.SetFlags(true, hold) == nil && isCurrent
+	if isCurrent || s.Hold { // a transaction may have to wait for one of kube-proxy
+		isCurrent = f.table.SetFlags(true, s.Hold, s.Nudge) == nil && isCurrent
 	}
 	if !isCurrent || time.Since(f.countedAt) >= countPause {
 		f.count(&result.Counts)
@@ -121,7 +121,8 @@ func (f *family) install(wanted content, s State) (err error) {
 	if f.table == nil {
 		on := nft.Flag{Name: "on", Lifetime: s.Lifetime}
 		hold := nft.Flag{Name: "hold", Lifetime: nft.Lifetime}
-		f.table, err = nft.OpenIP(f.role.table, f.Family, f.role.commandPort, on, hold)
+		nudging := nft.Flag{Name: "nudging", Lifetime: nft.Lifetime}
+		f.table, err = nft.OpenIP(f.role.table, f.Family, f.role.commandPort, on, hold, nudging)
 		if err != nil {
 			return err
 		}
@@ -135,10 +136,10 @@ func (f *family) install(wanted content, s State) (err error) {
 	fill := func(b *nft.Builder) {
 		rules{Builder: b, Role: f.role, family: f.Family, usesTee: f.usesTee}.fill(wanted, &f.prober)
 	}
-	err = replace(f.table, fill, true, s.Hold)
+	err = replace(f.table, fill, true, s.Hold, s.Nudge)
 	if errors.Is(err, unix.ENOENT) && !f.usesTee { // the kernel does not say what it lacks
 		f.usesTee = true
-		err = replace(f.table, fill, true, s.Hold)
+		err = replace(f.table, fill, true, s.Hold, s.Nudge)
 	}
 	if err == nil {
 		_ = f.table.Restore(noteSet, notes) // new notes may have filled the set meanwhile
