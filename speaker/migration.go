@@ -21,7 +21,9 @@ func runMigration(ctx context.Context, l logger, o options) error {
 	if err != nil {
 		return err
 	}
-	ring := migration.New(l, o.passing(), o.Namespace, mgr.GetClient())
+	settings := o.passing()
+	settings.Tunnel = false // the link belongs to the speakers
+	ring := migration.New(l, settings, o.Namespace, mgr.GetClient())
 	err = errors.Join(mgr.Add(ring), mgr.Add(ring.Loop), mgr.Add(ring.Links), mgr.AddReadyzCheck("passing", ring.Ready))
 	if err != nil {
 		return err

@@ -65,6 +65,8 @@ type options struct {
 	resetDelay time.Duration
 	// secondChance lets the node pass the segments of unknown connections to other nodes.
 	secondChance bool
+	// secondChanceTunnel lets these segments travel in VXLAN.
+	secondChanceTunnel bool
 	// secondChanceWait is how long such segments wait for a silent node.
 	secondChanceWait time.Duration
 
@@ -149,6 +151,9 @@ func parseOptions(args []string) (options, error) {
 	fs.BoolVar(&o.secondChance, "second-chance", true,
 		"pass the TCP segments of unknown connections to the other nodes, so that open connections "+
 			"survive a move of their address or route; this needs the container filter")
+	fs.BoolVar(&o.secondChanceTunnel, "second-chance-tunnel", false,
+		"pass these segments in a VXLAN tunnel on UDP port 7948, so that the nodes need no common "+
+			"subnet, as in racks, and the network sees no foreign source address")
 	fs.DurationVar(&o.secondChanceWait, "second-chance-wait", secondchance.DefaultWait,
 		"how long the open connections through a silent node wait for it, from the start of its "+
 			"silence, before they get a reset: at most 1m")

@@ -66,6 +66,7 @@ func (o *options) passing() passing.Settings {
 	return passing.Settings{
 		Node:        o.node,
 		Enabled:     o.secondChance,
+		Tunnel:      o.secondChanceTunnel,
 		Socket:      filterpassing.SocketBeside(o.filterSocket),
 		Wait:        o.secondChanceWait,
 		RestartTime: o.restartTime,

@@ -453,6 +453,12 @@ type SecondChanceReport struct {
 	// +kubebuilder:validation:MaxLength=1024
 	Message string `json:"message,omitempty"`
 
+	// Tunnel means that the speaker runs with --second-chance-tunnel. The hops then have the
+	// link-local subnets of the tunnel.
+	//
+	// +optional
+	Tunnel bool `json:"tunnel,omitempty"`
+
 	// Hops has an entry for each subnet in which the node passes segments.
 	//
 	// +optional

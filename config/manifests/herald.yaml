@@ -2510,6 +2510,11 @@ spec:
                           filter. A later version may add states.
                         maxLength: 253
                         type: string
+                      tunnel:
+                        description: |-
+                          Tunnel means that the speaker runs with --second-chance-tunnel. The hops then have the
+                          link-local subnets of the tunnel.
+                        type: boolean
                     required:
                     - state
                     type: object

@@ -23,24 +23,75 @@ func (d *Diagnosis) judgeRing(pool lb.PoolName, a netip.Addr, in entries) Surviv
 	if answer := d.judgeSpeakers(pool, nodes); !answer.Survive {
 		return answer
 	}
+	inTunnel := slices.DeleteFunc(slices.Clone(nodes), func(n lb.NodeName) bool { return !d.States[n].SecondChance.Tunnel })
+	switch len(inTunnel) {
+	case 0:
+		return d.withLimitsOfEBPF(d.judgeLinks(pool, a, in), nodes)
+	case len(nodes):
+		return d.withLimitsOfEBPF(d.judgeTunnel(pool, a, nodes), nodes)
+	}
+	return CanBreak(tunnelPartlyOn, "the tunnel is on only on "+lb.JoinNames(inTunnel),
+		"Wait for the end of the rollout, or give all speakers the same --second-chance-tunnel.")
+}
+
+// The remedies keep all racks and uplinks in use. A few resets are better than an outage.
+var (
+	useTunnel = fmt.Sprintf("Turn on the tunnel with the chart value speaker.secondChance.tunnel=true, "+
+		"or with --second-chance-tunnel. It needs UDP port %d between the nodes.", lb.TunnelPort)
+	selectFewer = fmt.Sprintf("Select at most %d nodes with nodeSelectors, and keep some in every rack.", lb.MaxRingNodes)
+)
+
+func (d *Diagnosis) judgeTunnel(pool lb.PoolName, a netip.Addr, nodes []lb.NodeName) Survival {
+	if count := d.countMembers(pool); count > lb.MaxRingNodes {
+		return CanBreak(tooManyNodes, fmt.Sprintf("the advertisements select %d nodes for the tunnel", count), selectFewer)
+	}
+	out := survives
+	for _, node := range nodes {
+		out = out.worse(d.judgeHops(pool, node, []netip.Prefix{lb.TunnelSubnet(a)}, nodes))
+	}
+	return out
+}
+
+// countMembers returns how many nodes the pool's ring would have in the tunnel.
+func (d *Diagnosis) countMembers(pool lb.PoolName) int {
+	lacksSpeaker := func(n lb.NodeName) bool { return !d.View.HasSpeaker(n) }
+	return len(slices.DeleteFunc(d.advertisements[pool].Nodes(), lacksSpeaker))
+}
+
+// adviseTunnel also says what else it takes for the tunnel to help.
+func (d *Diagnosis) adviseTunnel(pool lb.PoolName) string {
+	if d.countMembers(pool) > lb.MaxRingNodes {
+		return useTunnel + " " + selectFewer
+	}
+	return useTunnel
+}
+
+// judgeLinks requires a ring with all nodes on each link on which clients arrive.
+func (d *Diagnosis) judgeLinks(pool lb.PoolName, a netip.Addr, in entries) Survival {
+	nodes := slices.Sorted(maps.Keys(in))
 	serving, members := d.countBySubnet(nodes), d.countBySubnet(d.advertisements[pool].Nodes())
 	out := survives
 	for _, node := range nodes {
-		for _, subnets := range d.entrySubnets(node, in[node], a) {
+		links := d.entrySubnets(node, in[node], a)
+		for _, subnets := range links {
 			subnets = slices.DeleteFunc(subnets, func(p netip.Prefix) bool { return serving[p] < len(nodes) })
 			if len(subnets) == 0 {
-				const format = "%s do not get their clients in one %s subnet"
-				return CanBreak(severalSubnets, fmt.Sprintf(format, lb.JoinNames(nodes), lb.FamilyOf(a)),
-					"Select nodes that have an address in one subnet in the advertisements of the pool.")
+				const format = "%s have no common %s subnet on a link of their clients, and segments cross no router"
+				return CanBreak(severalSubnets, fmt.Sprintf(format, lb.JoinNames(nodes), lb.FamilyOf(a)), d.adviseTunnel(pool))
 			}
 			if count := members[subnets[0]]; count > lb.MaxRingNodes {
-				return CanBreak(tooManyNodes, fmt.Sprintf("the advertisements select %d nodes in %s", count, subnets[0]),
-					fmt.Sprintf("Select at most %d nodes, with nodeSelectors.", lb.MaxRingNodes))
+				return CanBreak(tooManyNodes, fmt.Sprintf("the advertisements select %d nodes in %s", count, subnets[0]), selectFewer)
 			}
 			out = out.worse(d.judgeHops(pool, node, subnets, nodes))
 		}
+		if len(links) > 1 { // a ring passes segments only on the link on which they arrive
+			out = out.worse(Survival{
+				Survive: true, Caveat: needsAllUplinks, Remedy: d.adviseTunnel(pool),
+				Message: survives.Message + ", but some break if that node loses one of its uplinks",
+			})
+		}
 	}
-	return d.withLimitsOfEBPF(out, nodes)
+	return out
 }
 
 // judgeSpeakers looks only at the states that the speakers report.
@@ -71,7 +122,12 @@ func (d *Diagnosis) judgeSpeakers(pool lb.PoolName, nodes []lb.NodeName) Surviva
 			if state == olderSpeaker && d.RunsMetalLB() {
 				cause, remedy = "the speaker has no second chance", "Finish the migration from MetalLB."
 			}
-			if r := d.States[group[0]].SecondChance; r != nil && r.Message != "" {
+			r := d.States[group[0]].SecondChance
+			if state == lb.FilterRefused && r.Tunnel {
+				cause = "the kernel refuses the tunnel or the rules"
+				remedy = fmt.Sprintf("Load the kernel module vxlan, and keep UDP port %d free. %s", lb.TunnelPort, remedy)
+			}
+			if r != nil && r.Message != "" {
 				cause += " (" + r.Message + ")"
 			}
 			out = out.worse(CanBreak(string(state), "on "+names+", "+cause, remedy))
@@ -130,16 +186,29 @@ func (d *Diagnosis) judgeHops(pool lb.PoolName, from lb.NodeName, subnets []neti
 	if silent == nil {
 		return out
 	}
-	cause := fmt.Sprintf("%s gets no answer to its probes from %s in %s", from, lb.JoinNames(silent), subnets[0])
+	return d.explainSilentHops(pool, from, silent, subnets[0])
+}
+
+func (d *Diagnosis) explainSilentHops(pool lb.PoolName, from lb.NodeName, silent []lb.NodeName, subnet netip.Prefix) Survival {
+	const noticed = " The speakers notice a repair within 2 minutes."
+	report := d.States[from].SecondChance
+	where := subnet.String()
+	if report.Tunnel {
+		where = "the tunnel"
+	}
+	cause := fmt.Sprintf("%s gets no answer to its probes from %s in %s", from, lb.JoinNames(silent), where)
 	rule := fmt.Sprintf("In the firewall of each node, permit outgoing TCP from any source to all addresses of pool %s.", pool)
-	// A working speaker has a message only if its own node drops the probes.
-	if message := d.States[from].SecondChance.Message; message != "" {
-		return CanBreak(HopsNotProven, cause+": "+message, rule+" The speakers notice that within 2 minutes.")
+	const loose = " net.netfilter.nf_conntrack_tcp_loose must be 1."
+	switch {
+	case report.Message != "": // a working speaker has one only if its own node drops the probes
+		return CanBreak(HopsNotProven, cause+": "+report.Message, rule+noticed)
+	case report.Tunnel:
+		return CanBreak(HopsNotProven, cause, fmt.Sprintf("Open UDP port %d between the nodes. "+
+			"A firewall's check of the reverse path must be loose for the link %s.", lb.TunnelPort, lb.TunnelLink)+loose+noticed)
 	}
 	return CanBreak(HopsNotProven, cause,
 		"The nodes pass segments with the client's source address, and probes from 192.0.2.112 or 2001:db8::112 "+
-			"to port 9. Check for a switch or hypervisor that filters these. "+rule+
-			" net.netfilter.nf_conntrack_tcp_loose must be 1.")
+			"to port 9. If a switch or hypervisor filters these, turn on the tunnel with --second-chance-tunnel. "+rule+loose)
 }
 
 // isUnsettled reports whether a node has just started its speaker, or some witness has missed it.

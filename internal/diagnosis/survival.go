@@ -15,7 +15,7 @@ type Survival struct {
 	Unknown bool `json:"unknown,omitempty"`
 	// Reason is set unless they survive: a state of [lb.SecondChance], or a constant below.
 	Reason string `json:"reason,omitempty"`
-	// Caveat can be set if they survive: [LostCanHang] or [UnlessCiliumIsProxy].
+	// Caveat can be set if they survive: [LostCanHang], [UnlessCiliumIsProxy] or needsAllUplinks.
 	Caveat  string `json:"caveat,omitempty"`
 	Message string `json:"message"`
 	Remedy  string `json:"remedy,omitempty"`
@@ -30,10 +30,14 @@ const (
 	olderSpeaker   = "olderSpeaker"
 	poolOmitted    = "poolOmitted"
 	severalSubnets = "severalSubnets"
+	tunnelPartlyOn = "tunnelPartlyOn"
 	tooManyNodes   = "tooManyNodes"
 	nodeAddresses  = "nodeAddresses"
 	noTCPPort      = "noTCPPort"
 )
+
+// needsAllUplinks is the caveat for nodes with several uplinks, without the tunnel.
+const needsAllUplinks = "needsAllUplinks"
 
 // CanBreak returns the answer for connections that have no second chance.
 func CanBreak(reason, cause, remedy string) Survival {

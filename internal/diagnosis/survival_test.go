@@ -221,3 +221,54 @@ func TestOnlyNewSpeakersWithNetfilterResetSilentClients(t *testing.T) {
 		}
 	}
 }
+
+func (r *ringTest) useTunnel(nodes ...lb.NodeName) {
+	for i, node := range nodes {
+		others := slices.Delete(slices.Clone(nodes), i, i+1)
+		r.States[node].SecondChance.Tunnel = true
+		r.States[node].SecondChance.Hops = []lb.ProvenHops{{Subnet: lb.TunnelSubnet(r.service.Addresses[0]), Nodes: others}}
+	}
+}
+
+func TestWhereTheTunnelHelps(t *testing.T) {
+	racks := func(r *ringTest) {
+		r.connect("eth1", "10.1.0.0/24", r.nodes[:2]...)
+		r.connect("eth1", "10.2.0.0/24", r.nodes[2:]...)
+		r.useBGP("10.1.0.1", "10.2.0.1")
+	}
+	uplinks := func(r *ringTest) {
+		r.connect("eth1", "10.1.0.0/24", r.nodes...)
+		r.useBGP("10.0.0.1", "10.1.0.1")
+	}
+	const all = 99
+	for name, c := range map[string]struct {
+		nodes, inTunnel int
+		network, fault  func(*ringTest)
+		reason, remedy  string
+	}{
+		"racks":               {4, 0, racks, nil, severalSubnets, "--second-chance-tunnel"},
+		"many nodes in racks": {18, 0, racks, nil, severalSubnets, "in every rack"},
+		"two uplinks":         {3, 0, uplinks, nil, "", "--second-chance-tunnel"},
+		"racks with it":       {4, all, racks, nil, "", ""},
+		"two uplinks with it": {3, all, uplinks, nil, "", ""},
+		"many nodes with it":  {17, all, racks, nil, tooManyNodes, "in every rack"},
+		"a rollout":           {4, 2, racks, nil, tunnelPartlyOn, "rollout"},
+		"a closed port":       {3, all, racks, (*ringTest).loseHop, HopsNotProven, "UDP port 7948"},
+		"a kernel without VXLAN": {3, all, racks, func(r *ringTest) {
+			r.States["n001"].SecondChance.State = lb.FilterRefused
+		}, "refused", "module vxlan"},
+	} {
+		r := newRingTest(c.nodes)
+		c.network(r)
+		r.useTunnel(r.nodes[:min(c.inTunnel, c.nodes)]...)
+		if c.fault != nil {
+			c.fault(r)
+		}
+		r.advertisements = r.View.Config.AdvertisementsByPool()
+		got := r.Survivals().OfService(r.service, r.service.Addresses)
+		hasRemedy := strings.Contains(got.Remedy, c.remedy) && (got.Remedy == "") == (c.remedy == "")
+		if got.Reason != c.reason || got.Survive != (c.reason == "") || !hasRemedy {
+			t.Errorf("%s: got %+v", name, got)
+		}
+	}
+}

@@ -98,6 +98,7 @@ func decodeFields(in *v1beta1.NodeReport) Node {
 		n.SecondChance = &lb.SecondChance{
 			State:        lb.FilterState(s.State),
 			Message:      s.Message,
+			Tunnel:       s.Tunnel,
 			Hops:         decodeList(d, "secondChance.hops", s.Hops, d.hops),
 			OmittedPools: decodeList(d, "secondChance.omittedPools", s.OmittedPools, decodePoolName),
 		}

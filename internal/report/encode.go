@@ -88,6 +88,7 @@ func Encode(n Node, pod string) *v1beta1.NodeReport {
 		out.SecondChance = &v1beta1.SecondChanceReport{
 			State:        encodeName(s.State),
 			Message:      shorten(s.Message, maxText),
+			Tunnel:       s.Tunnel,
 			Hops:         encodeList(s.Hops, maxItems, encodeHops),
 			OmittedPools: encodeList(s.OmittedPools, maxItems, encodeName),
 		}

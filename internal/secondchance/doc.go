@@ -11,6 +11,7 @@
 //	planner.go  What does an update decide? Begin here.
 //	groups.go   Which addresses share a ring, and on which links?
 //	rings.go    Which nodes form it?
+//	tunnel.go   Which nodes form it across routers?
 //	hops.go     Which of them get segments and probes, and how long does a node wait for a silent one?
 //
 // # Rare cases: Second chance
@@ -36,7 +37,10 @@
 //   - If clients arrive on a bridge, a lost connection that kube-proxy gives to a dead pod gets its
 //     reset only when TCP repeats the segment.
 //   - A node that an advertisement no longer selects leaves the ring at once.
-//   - A link needs an address in a subnet that it shares with the other nodes, of the same IP
+//   - In the tunnel, a moved upload hangs if the network drops both fragments and "packet too big",
+//     and the pods' MTU is that of the nodes. Between IPv6 addresses, the second is enough for a
+//     connection that is older than the tunnel.
+//   - Without the tunnel, a link needs an address in a subnet that it shares with the other nodes, of the same IP
 //     family as the Service's address. A /32, a /128 or a link-local address is not enough.
 //   - A client more than 32 routers away may miss some nodes of a large ring.
 //   - A node without the rules answers each probe with an ICMP error to 192.0.2.112 or 2001:db8::112,

@@ -18,6 +18,8 @@ type Planner struct {
 	hops map[netip.Addr]*hop
 	// addresses keeps the members of the rings while they publish no networks, as after a gap.
 	addresses map[place]netip.Addr
+	// slots has the place of each other node in the subnets of the tunnel.
+	slots map[lb.NodeName]int
 	// probedAt is the time of the last update.
 	probedAt Time
 	// carriers holds the nodes that get segments, or may soon.
@@ -33,6 +35,8 @@ const nudgeTime = 7 * time.Second
 // Decision is the result of an update.
 type Decision struct {
 	Rings []Ring
+	// Tunnel has the nodes in the tunnel, beginning with this one. It is nil if no ring is there.
+	Tunnel []TunnelEnd
 	// Hold means that no unknown segment may get a reset.
 	Hold bool
 	// Nudge means that connections may have been lost, and that silent clients must find out.
@@ -54,33 +58,35 @@ type Decision struct {
 func (p *Planner) Update(now Time, f Facts) Decision {
 	d := Decision{Pause: RestPause, Settled: true}
 	next := Planner{Wait: p.Wait, hops: map[netip.Addr]*hop{}, addresses: map[place]netip.Addr{}, probedAt: now}
-	ranges := 0
+	links, ranges := 0, 0
 	for _, g := range f.Groups {
-		for _, l := range workingFirst(f.Links) {
-			if !g.usesLink(l.Name) {
+		for _, s := range p.sitesOf(g, f) {
+			if s.members == nil {
 				continue
 			}
-			members := p.membersOn(l, g, f)
-			if members == nil {
-				continue
-			}
-			if len(d.Rings) == MaxRings || ranges+len(g.ranges) > MaxRanges {
+			itsLinks := max(1, len(s.entries))
+			if links+itsLinks > MaxRings || ranges+len(g.ranges) > MaxRanges {
 				d.OmittedPools = append(d.OmittedPools, g.pools...)
 				continue
 			}
+			links += itsLinks
 			ranges += len(g.ranges)
-			for _, m := range members {
+			for _, m := range s.members {
 				next.addresses[m.place] = m.address
 				if m.node != f.Self && next.hops[m.address] == nil {
-					next.hops[m.address] = p.updateHop(now, m, l, members, f)
-					d.add(next.hops[m.address], l, f.Nodes[m.node])
-					if next.hops[m.address].probedAt != now {
+					h := p.updateHop(now, m, s.link, s.members, f)
+					next.hops[m.address] = h
+					d.add(h, s.link, f.Nodes[m.node])
+					if h.probedAt != now {
 						d.Unprobed = append(d.Unprobed, m.address)
 					}
 				}
 			}
-			d.Rings = append(d.Rings, next.ring(l, g, members, f))
+			d.Rings = append(d.Rings, next.ring(s, g, f))
 		}
+	}
+	if f.Tunnel != nil {
+		d.Tunnel = next.keepSlots(p, f)
 	}
 	next.planNudges(now, p, &d)
 	*p = next
@@ -127,14 +133,14 @@ func workingFirst(links []Link) []Link {
 }
 
 // ring skips a node that has lost the pod network. It knows its connections, but they would hang.
-func (p *Planner) ring(l Link, g Group, members []member, f Facts) Ring {
-	r := Ring{Link: l, Ranges: g.ranges, Self: members[0].address}
+func (p *Planner) ring(s site, g Group, f Facts) Ring {
+	r := Ring{Link: s.link, Entries: s.entries, Ranges: g.ranges, Self: s.members[0].address}
 	grades := fitness.Compare(f.Fitness, g.nodes, fitness.Demand{Address: r.Self})
-	for _, m := range members[1:] {
+	for _, m := range s.members[1:] {
 		r.Others = append(r.Others, m.address)
 		h := p.hops[m.address]
 		// A link can stay down for good, so its hops cause no hold. They are not skipped instead.
-		carries := h.state == isProven || h.state == isWaiting && l.Down
+		carries := h.state == isProven || h.state == isWaiting && s.link.Down
 		if carries && !grades.HasLostPodNetwork(m.node) {
 			r.Carriers = append(r.Carriers, m.address)
 		}

@@ -25,6 +25,8 @@ type Facts struct {
 	Groups []Group
 	// Links are those of this node.
 	Links []Link
+	// Tunnel is nil unless the rings run in the tunnel.
+	Tunnel *Underlay
 	// Nodes are the nodes that have or had a speaker, this one included.
 	Nodes map[lb.NodeName]Node
 	// Fitness holds the results of the nodes' checks.
@@ -74,9 +76,11 @@ func (n Node) addressIn(subnet netip.Prefix) netip.Addr {
 }
 
 // Ring says where the unknown segments go that arrive on a link for some addresses. They leave on
-// the same link, so that they pass a strict rp_filter as the client's own do.
+// the same link, so that they pass a strict rp_filter as the client's own do, or in the tunnel.
 type Ring struct {
 	Link Link
+	// Entries are the links on which clients arrive, if Link is the tunnel.
+	Entries []Link
 	// Ranges holds the first and last address of each range, sorted.
 	Ranges [][2]netip.Addr
 	// Self is the address by which the other nodes know this one.
@@ -112,11 +116,37 @@ func (p *Planner) membersOn(l Link, g Group, f Facts) (best []member) {
 			best = members
 		}
 	}
-	self := slices.IndexFunc(best, func(m member) bool { return m.node == f.Self })
-	if self < 0 || len(best) < 2 || len(best) > lb.MaxRingNodes {
+	return beginningWith(f.Self, best)
+}
+
+// beginningWith rotates a ring. It returns nil if the node is not in it, or its size is wrong.
+func beginningWith(node lb.NodeName, members []member) []member {
+	at := slices.IndexFunc(members, func(m member) bool { return m.node == node })
+	if at < 0 || len(members) < 2 || len(members) > lb.MaxRingNodes {
 		return nil
 	}
-	return slices.Concat(best[self:], best[:self])
+	return slices.Concat(members[at:], members[:at])
+}
+
+// site is where a group has a ring.
+type site struct {
+	link    Link
+	entries []Link
+	// members begins with this node. It is nil if no ring forms.
+	members []member
+}
+
+// sitesOf returns the tunnel, or else each link on which the clients of a group can arrive.
+func (p *Planner) sitesOf(g Group, f Facts) (sites []site) {
+	isUnused := func(l Link) bool { return !g.usesLink(l.Name) }
+	entries := slices.DeleteFunc(workingFirst(f.Links), isUnused)
+	if f.Tunnel != nil {
+		return []site{{link: f.Tunnel.link(f.Links), entries: entries, members: p.membersInTunnel(g, f)}}
+	}
+	for _, l := range entries {
+		sites = append(sites, site{link: l, members: p.membersOn(l, g, f)})
+	}
+	return sites
 }
 
 // membersIn returns the nodes of a group in a subnet, but at most one more than a ring can have.

@@ -107,10 +107,12 @@ func TestTheResetDelay(t *testing.T) {
 
 func TestTheSecondChance(t *testing.T) {
 	for values, want := range map[string]string{
-		"{enabled: false, wait: 2s}": "--second-chance=false",
-		"{wait: 0}":                  "--second-chance-wait=0",
-		"{wait: 2.5s}":               "--second-chance-wait=2.5s",
-		"{wait: 1m}":                 "--second-chance-wait=1m",
+		"{enabled: false, wait: 2s}":     "--second-chance=false",
+		"{tunnel: true}":                 "--second-chance-tunnel",
+		"{enabled: false, tunnel: true}": "--second-chance=false",
+		"{wait: 0}":                      "--second-chance-wait=0",
+		"{wait: 2.5s}":                   "--second-chance-wait=2.5s",
+		"{wait: 1m}":                     "--second-chance-wait=1m",
 	} {
 		args := speakerPod(t, render(t, "speaker: {secondChance: "+values+"}").objects).Containers[0].Args
 		if got := args[len(args)-1]; got != want {

@@ -14,12 +14,12 @@ import (
 // of virtual machines, and those that a switch floods. The kernel calls them all "for this host",
 // so only the MAC address tells them apart.
 
-// arrivesOn matches the packets that are addressed to this node on the link of a ring.
-func arrivesOn(r Ring) nft.Rule {
-	if r.BridgeMAC == nil {
-		return all.From(r.LinkName)
+// arrivesOn matches the packets that are addressed to this node on a link.
+func arrivesOn(e Entry) nft.Rule {
+	if e.BridgeMAC == nil {
+		return all.From(e.Name)
 	}
-	return all.From(r.LinkName).DestinationMAC(expr.CmpOpEq, r.BridgeMAC)
+	return all.From(e.Name).DestinationMAC(expr.CmpOpEq, e.BridgeMAC)
 }
 
 const (
@@ -41,8 +41,9 @@ const (
 //
 // The result has the rules for the chain of unknown packets, which still have their destination.
 func (t rules) addBridges(rings []ringRules) (unknown []nft.Rule) {
-	bridges := slices.DeleteFunc(slices.Clone(rings), func(r ringRules) bool { return r.BridgeMAC == nil })
-	if len(bridges) == 0 {
+	isBridge := func(e Entry) bool { return e.BridgeMAC != nil }
+	hasBridge := func(r ringRules) bool { return slices.ContainsFunc(r.entries(), isBridge) }
+	if !slices.ContainsFunc(rings, hasBridge) {
 		return nil
 	}
 	recent, shielding := t.Flag("foreign"), t.Flag("shielding")
@@ -57,12 +58,17 @@ func (t rules) addBridges(rings []ringRules) (unknown []nft.Rule) {
 	senders := t.Set(&nftables.Set{Name: "senders", KeyType: t.family.AddressType(), Dynamic: true, HasTimeout: true})
 	isPickedUp := all.Status(nft.Translated|nft.Confirmed, nft.Translated).Then(withoutSYN...)
 	var translated []nft.Rule
-	for _, r := range bridges {
-		isForOthers := all.From(r.LinkName).DestinationMAC(expr.CmpOpNeq, r.BridgeMAC)
-		isForPool := withoutSYN.Then(isForOthers...).Then(t.addressIn(t.family.Destination, r.ranges)...)
-		unknown = append(unknown, isForPool.Then(t.loadAddress(t.family.Source)).Update(senders, time.Second))
-		isOfSender := isPickedUp.Then(isForOthers...).Then(t.addressIn(t.family.Source, senders)...)
-		translated = append(translated, isOfSender.Then(shield...))
+	for _, r := range rings {
+		for _, e := range r.entries() {
+			if !isBridge(e) {
+				continue
+			}
+			isForOthers := all.From(e.Name).DestinationMAC(expr.CmpOpNeq, e.BridgeMAC)
+			isForPool := withoutSYN.Then(isForOthers...).Then(all.AddressIn(t.family.Destination, r.ranges)...)
+			unknown = append(unknown, isForPool.LoadAddress(t.family.Source, senders).Update(senders, time.Second))
+			isOfSender := isPickedUp.Then(isForOthers...).Then(all.AddressIn(t.family.Source, senders)...)
+			translated = append(translated, isOfSender.Then(shield...))
+		}
 	}
 	t.Filter("bridged", nftables.ChainHookPrerouting, nft.AfterNATPriority, translated...)
 	return unknown

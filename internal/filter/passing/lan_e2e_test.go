@@ -34,6 +34,8 @@ type lan struct {
 	client  *host
 	nodes   []*host
 	dialer  net.Dialer
+	// inTunnel means that the rings run in the tunnel.
+	inTunnel bool
 }
 
 // host is a machine. On a node, a NAT rule to a local echo server imitates kube-proxy.
@@ -46,6 +48,7 @@ type host struct {
 	// bridgeMAC is set if the link is a bridge.
 	bridgeMAC net.HardwareAddr
 	filter    family
+	tunnel    tunnel
 }
 
 func inBothFamilies(t *testing.T, nodes int, test func(*lan)) {
@@ -86,7 +89,7 @@ func (l *lan) newHost(number int) *host {
 	h.IP(l.t, "link set lo up")
 	h.IP(l.t, "link set eth0 address "+h.mac)
 	h.configureLink()
-	l.t.Cleanup(func() { h.Inside(l.t, h.filter.remove) })
+	l.t.Cleanup(func() { h.Inside(l.t, func() error { return errors.Join(h.filter.remove(), h.tunnel.remove()) }) })
 	return h
 }
 
@@ -135,12 +138,19 @@ func (l *lan) stateOf(node *host, skipped ...*host) State {
 			r.Carriers = append(r.Carriers, other.address)
 		}
 	}
-	return State{Rings: []Ring{r}, Lifetime: time.Hour}
+	s := State{Rings: []Ring{r}, Lifetime: time.Hour}
+	if l.inTunnel {
+		return l.throughTunnel(s)
+	}
+	return s
 }
 
 func (h *host) apply(s State) (result Result) {
 	h.lan.t.Helper()
-	h.Inside(h.lan.t, func() error { return errors.Join(s.validate(), h.filter.apply(s, &result)) })
+	h.Inside(h.lan.t, func() error {
+		linked, err := h.tunnel.apply(s)
+		return errors.Join(s.validate(), err, h.filter.apply(linked, &result))
+	})
 	return result
 }
 

@@ -3,7 +3,6 @@ package passing
 import (
 	"encoding/binary"
 	"errors"
-	"hash/crc32"
 	"maps"
 	"math/rand/v2"
 	"net/netip"
@@ -98,10 +97,8 @@ func hopsOf(rings []Ring) map[hop][]Ring {
 	return hops
 }
 
-func hashOf(a netip.Addr) uint32 { return crc32.ChecksumIEEE(a.AsSlice()) }
-
 // addRules adds the chains for probes, and returns the rule that leads arriving ones there.
-func (p *prober) addRules(t rules, rings []ringRules) nft.Rule {
+func (p *prober) addRules(t rules, c content, rings []ringRules) nft.Rule {
 	p.addOutput(t, rings)
 
 	answered := t.Set(&nftables.Set{Name: answerSet, KeyType: nftables.TypeInetService, Dynamic: true, HasTimeout: true})
@@ -111,18 +108,30 @@ func (p *prober) addRules(t rules, rings []ringRules) nft.Rule {
 	// With nf_conntrack_tcp_loose=0, passed segments would be invalid, and begin no lap.
 	isRequest := t.ttl(expr.CmpOpEq, probeTTL).State(expr.CtStateBitNEW)
 	hasRule := map[hop]bool{}
+	var late []nft.Rule
 	for _, r := range rings {
 		for _, to := range r.Others {
 			if hasRule[hop{r.Link, to}] {
 				continue
 			}
 			hasRule[hop{r.Link, to}] = true
-			isFromHop := isRequest.Then(arrivesOn(r.Ring)...).Then(hasField(sequenceOffset, hashOf(to))...)
+			isFromHop := isRequest.Then(arrivesOn(r.ownLink())...).Then(hasField(sequenceOffset, c.idOf(to))...)
 			sendBack := t.setTTL(answerTTL + 1).Then(t.copyTo(to, r.Ring)...).Drop()
-			chain = append(chain, isFromHop.Then(sendBack...))
+			if r.InTunnel {
+				chain = append(chain, isFromHop.Accept())
+				late = append(late, isFromHop.Then(sendBack...))
+			} else {
+				chain = append(chain, isFromHop.Then(sendBack...))
+			}
 		}
 	}
 	isProbe := all.Address(t.family.Source, p.source)
+	if late != nil {
+		// No client has a route through the tunnel, so a firewall's check of the reverse path drops
+		// passed segments. A probe must pass that check, too, before it gets its answer.
+		toLate := t.Chain("tunneled", append(late, all.Drop())...)
+		t.Filter("checked", nftables.ChainHookPrerouting, nft.LastPriority, isProbe.Then(toLate...))
+	}
 	return isProbe.Then(t.Chain("probes", append(chain, all.Drop())...)...)
 }
 
@@ -146,7 +155,7 @@ func (p *prober) addOutput(t rules, rings []ringRules) {
 		}),
 	}
 	for _, r := range rings {
-		toFirst := t.addressIn(t.family.Destination, r.ranges).SetAddress(t.family.Destination, r.Ranges[0][0])
+		toFirst := all.AddressIn(t.family.Destination, r.ranges).SetAddress(t.family.Destination, r.Ranges[0][0])
 		undisguise = append(undisguise, toFirst.Accept())
 	}
 	isProbe := isOwn.Then(t.ttl(expr.CmpOpEq, probeTTL)...)
@@ -154,12 +163,12 @@ func (p *prober) addOutput(t rules, rings []ringRules) {
 }
 
 // send sends a probe over each hop, except to some nodes.
-func (p *prober) send(rings []Ring, unprobed []netip.Addr) {
+func (p *prober) send(c content, unprobed []netip.Addr) {
 	now := time.Now()
 	maps.DeleteFunc(p.pending, func(_ uint16, old probe) bool { return now.Sub(old.sentAt) > probeLife })
 	p.turn++
 	firewalled := map[hop]netip.Addr{}
-	for h, itsRings := range hopsOf(rings) {
+	for h, itsRings := range hopsOf(c.rings) {
 		// The probes stay with a destination that is dropped, so that the hop is not proven.
 		destination := p.firewalled[h]
 		isDropped := slices.ContainsFunc(itsRings, func(r Ring) bool { return r.contains(destination) })
@@ -168,7 +177,7 @@ func (p *prober) send(rings []Ring, unprobed []netip.Addr) {
 		}
 		if !slices.Contains(unprobed, h.to) {
 			// After any other error, such as for a link that is down, the probe just has no answer.
-			isDropped = errors.Is(p.sendOne(h, itsRings[0].Self, destination, rings), unix.EPERM)
+			isDropped = errors.Is(p.sendOne(h, c.idOf(itsRings[0].Self), destination, c.rings), unix.EPERM)
 		}
 		if isDropped {
 			firewalled[h] = destination
@@ -184,7 +193,7 @@ func endOfRange(rings []Ring, turn int) netip.Addr {
 	return r.Ranges[turn/2%len(r.Ranges)][turn%2]
 }
 
-func (p *prober) sendOne(h hop, self, destination netip.Addr, rings []Ring) error {
+func (p *prober) sendOne(h hop, self uint32, destination netip.Addr, rings []Ring) error {
 	const firstPort = 1 << 15
 	p.serial = (p.serial + 1) | firstPort
 	p.pending[p.serial] = probe{h.to, time.Now()}
@@ -193,7 +202,7 @@ func (p *prober) sendOne(h hop, self, destination netip.Addr, rings []Ring) erro
 	to := netip.AddrPortFrom(destination, port)
 	s := nft.Segment{
 		From: netip.AddrPortFrom(p.disguisedSource(to, rings), p.serial), To: to,
-		Seq: hashOf(self), Ack: p.secret, Flags: nft.ACK, TTL: probeTTL, Tag: p.tag,
+		Seq: self, Ack: p.secret, Flags: nft.ACK, TTL: probeTTL, Tag: p.tag,
 	}
 	return s.Send(h.to, h.link)
 }

@@ -9,6 +9,7 @@
 //	server.go    What does a request cause?
 //	rules.go     Which way does a segment take?
 //	bridges.go   What about frames for other machines?
+//	tunnel.go    How does a ring cross routers?
 //	probes.go    How is a hop proven?
 //	notes.go     How does a silent client learn that its node is gone?
 //	handover.go  How do others learn of the connections of a node that leaves?
@@ -39,7 +40,8 @@ func SocketBeside(socket string) string {
 // Client is the speaker's end of the socket.
 type Client = wire.Client[State, Result]
 
-// The limits of a State. The ranges count for all rings together.
+// The limits of a State. The ranges count for all rings together. A ring in the tunnel counts once
+// for each entry.
 const (
 	MaxRings     = 32
 	MaxRanges    = 4096
@@ -52,6 +54,8 @@ const (
 type State struct {
 	// Rings is empty to remove the rules.
 	Rings []Ring `json:"rings,omitempty"`
+	// Tunnel is nil to remove the link of the tunnel.
+	Tunnel *Tunnel `json:"tunnel,omitempty"`
 	// Hold means that a silent node may still return. No unknown segment gets a reset meanwhile.
 	// It lapses after a few seconds without a request.
 	Hold bool `json:"hold,omitempty"`
@@ -68,6 +72,10 @@ type State struct {
 // Ring says where the unknown segments go that arrive on a link for some addresses. All its
 // addresses have the same IP family.
 type Ring struct {
+	// InTunnel means that the ring's link is the tunnel. The filter knows its index and name.
+	InTunnel bool `json:"inTunnel,omitempty"`
+	// Entries are the other links on which segments arrive. Only a ring in the tunnel has them.
+	Entries []Entry `json:"entries,omitempty"`
 	// Link is the index of the link, and LinkName its name.
 	Link     int    `json:"link"`
 	LinkName string `json:"linkName"`
@@ -83,9 +91,40 @@ type Ring struct {
 	Carriers []netip.Addr `json:"carriers,omitempty"`
 }
 
+// Entry is a link on which segments arrive.
+type Entry struct {
+	Name string `json:"name"`
+	// BridgeMAC is the address of the link if that is a bridge.
+	BridgeMAC net.HardwareAddr `json:"bridgeMAC,omitempty"`
+}
+
+func (e Entry) equal(o Entry) bool { return e.Name == o.Name && bytes.Equal(e.BridgeMAC, o.BridgeMAC) }
+
+// Tunnel is a VXLAN link between the nodes.
+type Tunnel struct {
+	// Self is this node, and Peers are the others. The tunnel takes packets only from them.
+	Self  TunnelEnd   `json:"self"`
+	Peers []TunnelEnd `json:"peers"`
+}
+
+// TunnelEnd is a node in the tunnel.
+type TunnelEnd struct {
+	// Outer is the node's address in the network.
+	Outer netip.Addr `json:"outer"`
+	// Inner has its addresses in the rings, for each IP family that has rings. They are link-local,
+	// and mean nothing to other nodes.
+	Inner []netip.Addr `json:"inner"`
+}
+
+// ownLink is the link on which the ring's nodes reach each other.
+func (r Ring) ownLink() Entry { return Entry{r.LinkName, r.BridgeMAC} }
+
+// entries returns all links on which segments arrive.
+func (r Ring) entries() []Entry { return append([]Entry{r.ownLink()}, r.Entries...) }
+
 func (r Ring) equal(o Ring) bool {
 	sameNodes := r.Self == o.Self && slices.Equal(r.Others, o.Others) && slices.Equal(r.Carriers, o.Carriers)
-	sameLink := r.Link == o.Link && r.LinkName == o.LinkName && bytes.Equal(r.BridgeMAC, o.BridgeMAC)
+	sameLink := r.Link == o.Link && r.InTunnel == o.InTunnel && slices.EqualFunc(r.entries(), o.entries(), Entry.equal)
 	return sameLink && sameNodes && slices.Equal(r.Ranges, o.Ranges)
 }
 
@@ -133,7 +172,7 @@ func parseState(line []byte) (s State, err error) {
 // nameLinks completes the request of an earlier speaker, which sends only indexes.
 func (s State) nameLinks() {
 	for i, r := range s.Rings[:min(len(s.Rings), MaxRings)] {
-		if r.LinkName != "" {
+		if r.LinkName != "" || r.InTunnel {
 			continue
 		}
 		if link, err := net.InterfaceByIndex(r.Link); err == nil {
@@ -143,15 +182,24 @@ func (s State) nameLinks() {
 }
 
 func (s State) validate() error {
-	ranges := 0
+	ranges, links := 0, 0
 	for i, r := range s.Rings {
 		if err := r.validate(); err != nil {
 			return fmt.Errorf("rings[%d].%w", i, err)
 		}
+		if r.InTunnel && s.Tunnel == nil {
+			return fmt.Errorf("rings[%d].inTunnel: there is no tunnel", i)
+		}
 		ranges += len(r.Ranges)
+		links += max(1, len(r.Entries))
+	}
+	if s.Tunnel != nil {
+		if err := s.Tunnel.validate(); err != nil {
+			return fmt.Errorf("tunnel.%w", err)
+		}
 	}
 	switch {
-	case len(s.Rings) > MaxRings || ranges > MaxRanges:
+	case links > MaxRings || ranges > MaxRanges:
 		return fmt.Errorf("rings: more than %d, or more than %d ranges", MaxRings, MaxRanges)
 	case s.Lifetime < time.Second || s.Lifetime > maxLifetime:
 		return fmt.Errorf("lifetime: %s is not between 1s and %s", s.Lifetime, maxLifetime)
@@ -162,20 +210,43 @@ func (s State) validate() error {
 func (r Ring) validate() error {
 	isForeign := func(a netip.Addr) bool { return !a.IsValid() || a.BitLen() != r.Self.BitLen() }
 	isInvalid := func(ends [2]netip.Addr) bool { return slices.ContainsFunc(ends[:], isForeign) || ends[1].Less(ends[0]) }
+	isBadEntry := func(e Entry) bool { return !isLinkName(e.Name) || !isMACOrNil(e.BridgeMAC) }
 	isStranger := func(a netip.Addr) bool { return !slices.Contains(r.Others, a) }
 	switch {
-	case r.Link <= 0:
+	case r.Link <= 0 && !r.InTunnel:
 		return fmt.Errorf("link: %d is not the index of a link", r.Link)
-	case r.LinkName == "" || len(r.LinkName) >= unix.IFNAMSIZ:
+	case !isLinkName(r.LinkName) && !r.InTunnel:
 		return fmt.Errorf("linkName: %.32q is not the name of a link", r.LinkName)
-	case r.BridgeMAC != nil && len(r.BridgeMAC) != macSize:
+	case !isMACOrNil(r.BridgeMAC):
 		return errors.New("bridgeMAC: want an Ethernet address")
+	case slices.ContainsFunc(r.Entries, isBadEntry):
+		return errors.New("entries: want names of links, and Ethernet addresses")
 	case len(r.Ranges) == 0 || slices.ContainsFunc(r.Ranges, isInvalid):
 		return errors.New("ranges: want ranges of the IP family of self")
 	case len(r.Others) >= MaxRingNodes || slices.ContainsFunc(r.Others, isForeign):
 		return fmt.Errorf("others: want at most %d addresses of the IP family of self", MaxRingNodes-1)
 	case len(r.Carriers) > len(r.Others) || slices.ContainsFunc(r.Carriers, isStranger):
 		return errors.New("carriers: want some of the others")
+	}
+	return nil
+}
+
+func isLinkName(name string) bool { return name != "" && len(name) < unix.IFNAMSIZ }
+
+func isMACOrNil(mac net.HardwareAddr) bool { return mac == nil || len(mac) == macSize }
+
+// validate keeps a request from routing anything but link-local addresses into the tunnel.
+func (t *Tunnel) validate() error {
+	isInvalid := func(end TunnelEnd) bool {
+		isRoutable := func(a netip.Addr) bool { return !a.IsLinkLocalUnicast() }
+		hasFamily := end.Outer.IsValid() && end.Outer.BitLen() == t.Self.Outer.BitLen()
+		return !hasFamily || len(end.Inner) > 2 || slices.ContainsFunc(end.Inner, isRoutable)
+	}
+	switch {
+	case isInvalid(t.Self):
+		return errors.New("self: want an outer address, and at most two link-local inner ones")
+	case len(t.Peers) > MaxRings*MaxRingNodes || slices.ContainsFunc(t.Peers, isInvalid):
+		return fmt.Errorf("peers: want at most %d nodes, with addresses like those of self", MaxRings*MaxRingNodes)
 	}
 	return nil
 }

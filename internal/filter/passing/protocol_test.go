@@ -51,7 +51,13 @@ func TestAnInvalidStateNamesItsField(t *testing.T) {
 		"rings[0].others":    func(s *State) { s.Rings[0].Others = append(s.Rings[0].Others, s.Rings[0].Self) },
 		"rings[0].carriers":  func(s *State) { s.Rings[0].Carriers = []netip.Addr{ipv4} },
 		"rings: more":        func(s *State) { s.Rings = append(s.Rings, s.Rings[0]) },
-		"lifetime":           func(s *State) { s.Lifetime = 0 },
+		"rings[1].entries":   func(s *State) { s.Rings[1].Entries = []Entry{{}} },
+		"rings[1].inTunnel":  func(s *State) { s.Rings[1].InTunnel = true },
+		"tunnel.self":        func(s *State) { s.Tunnel = &Tunnel{} },
+		"tunnel.peers": func(s *State) {
+			s.Tunnel = &Tunnel{Self: TunnelEnd{Outer: ipv4}, Peers: []TunnelEnd{{Outer: ipv4, Inner: []netip.Addr{ipv4}}}}
+		},
+		"lifetime": func(s *State) { s.Lifetime = 0 },
 	} {
 		s := largestState(1)
 		spoil(&s)
@@ -90,6 +96,8 @@ func TestEachFieldOfARingCounts(t *testing.T) {
 	ring := largestState(1).Rings[0]
 	other := largestState(2).Rings[1]
 	other.LinkName = "br0"
+	other.InTunnel = true
+	other.Entries = []Entry{{Name: "eth1"}}
 	other.BridgeMAC = []byte{2, 0, 0, 0, 0, 1}
 	for i := range reflect.TypeFor[Ring]().NumField() {
 		changed := ring

@@ -1,8 +1,11 @@
 package passing
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
+	"hash/crc32"
+	"maps"
 	"net/netip"
 	"slices"
 	"time"
@@ -44,10 +47,17 @@ const passedCounter, lapsCounter, floodCounter, openedCounter = "passed", "laps"
 type content struct {
 	rings   []Ring
 	drained bool
+	// outer has the outer address of each inner one of the tunnel.
+	outer map[netip.Addr]netip.Addr
+}
+
+// idOf returns the number by which two nodes of a ring know each other in probes.
+func (c content) idOf(node netip.Addr) uint32 {
+	return crc32.ChecksumIEEE(cmp.Or(c.outer[node], node).AsSlice())
 }
 
 func (c content) equal(o content) bool {
-	return c.drained == o.drained && slices.EqualFunc(c.rings, o.rings, Ring.equal)
+	return c.drained == o.drained && maps.Equal(c.outer, o.outer) && slices.EqualFunc(c.rings, o.rings, Ring.equal)
 }
 
 // rules builds a table. "nft list table ip herald-second-chance" shows the result.
@@ -74,8 +84,6 @@ type ringRules struct {
 	index int
 	// ranges has the addresses of the ring.
 	ranges *nftables.Set
-	// arrives matches the packets for the ring that are addressed to this node.
-	arrives nft.Rule
 }
 
 // fill adds all chains.
@@ -83,22 +91,22 @@ func (t rules) fill(c content, p *prober) {
 	t.addParts()
 	var rings []ringRules
 	for i, r := range c.rings {
-		ranges := t.addRanges(fmt.Sprint("ranges", i), r.Ranges)
-		arrives := arrivesOn(r).Then(t.addressIn(t.family.Destination, ranges)...)
-		rings = append(rings, ringRules{Ring: r, index: i, ranges: ranges, arrives: arrives})
+		ranges := addRanges(t.Builder, fmt.Sprint("ranges", i), r.Ranges)
+		rings = append(rings, ringRules{Ring: r, index: i, ranges: ranges})
 	}
 
-	unknown := []nft.Rule{p.addRules(t, rings), isForThisNode.Accept()}
+	unknown := []nft.Rule{p.addRules(t, c, rings), isForThisNode.Accept()}
 	var untranslated []nft.Rule
 	for _, r := range rings {
-		unknown = append(unknown, t.addRing(r)...)
-		if c.drained {
-			unknown = append(unknown, r.arrives.Protocol(unix.IPPROTO_TCP).Then(t.countOpened...))
+		toRing := t.addRing(r, c.drained)
+		for _, e := range r.entries() {
+			arrives := arrivesOn(e).Then(all.AddressIn(t.family.Destination, r.ranges)...)
+			unknown = append(unknown, arrives.Then(toRing...))
 		}
 		// A lap can end at a node without a pod, where kube-proxy would drop the segment for ever.
-		hasLapped := t.ttl(expr.CmpOpGte, t.endTTL).Then(t.isInLap(r.Ring)...)
-		isLost := t.on.Then(hasLapped...).Then(r.arrives...).Then(withoutSYN...).Then(isRouted...)
-		untranslated = append(untranslated, isLost.Reset())
+		hasLapped := t.ttl(expr.CmpOpGte, t.endTTL).Then(t.isInLap(r.Ring)...).Then(arrivesOn(r.ownLink())...)
+		isLost := t.on.Then(hasLapped...).Then(all.AddressIn(t.family.Destination, r.ranges)...)
+		untranslated = append(untranslated, isLost.Then(withoutSYN...).Then(isRouted...).Reset())
 	}
 	unknown = append(unknown, t.addBridges(rings)...)
 
@@ -141,8 +149,8 @@ func addressType(lookup *expr.Fib, op expr.CmpOp) nft.Rule {
 	return nft.Rule{lookup, &expr.Cmp{Op: op, Register: 1, Data: binary.NativeEndian.AppendUint32(nil, unix.RTN_LOCAL)}}
 }
 
-// addRing adds the chains of a ring, and returns the rules that lead there.
-func (t rules) addRing(r ringRules) []nft.Rule {
+// addRing adds the chains of a ring, and returns the statement that leads there.
+func (t rules) addRing(r ringRules, drained bool) nft.Rule {
 	offers := []nft.Rule{t.setTTL(OfferTTL + 1)}
 	for _, to := range r.Carriers {
 		offers = append(offers, t.copyTo(to, r.Ring))
@@ -173,22 +181,32 @@ func (t rules) addRing(r ringRules) []nft.Rule {
 
 		// The segment comes from the client.
 		withRST.Then(pass...),
+		t.askForSmallSegments(r.Ring),
 		withFIN.Then(pass...),
 		isInvalid.Then(doubtful...),
 		t.note,
 		pass,
 	)
 
-	tooBig := isInvalid.Protocol(unix.IPPROTO_ICMP).Transport(0, 3, 4) // RFC 1191 section 4
-	if t.family == nft.IPv6 {
-		tooBig = isInvalid.Protocol(unix.IPPROTO_ICMPV6).Transport(0, 2) // RFC 4443 section 3.2
+	tooBig := isInvalid.Then(isTooBig(t.family)...)
+	var counting nft.Rule
+	if drained {
+		counting = all.Protocol(unix.IPPROTO_TCP).Then(t.countOpened...)
 	}
-	tooBig = tooBig.Then(r.arrives...)
-	return []nft.Rule{
-		withoutSYN.Then(r.arrives...).Then(segment...),
+	return t.Chain(fmt.Sprint("ring", r.index),
+		withoutSYN.Then(segment...),
+		counting,
 		tooBig.Then(isOffer...).Drop(),
 		tooBig.Then(t.ttl(expr.CmpOpGt, t.endTTL)...).Then(withinLimit()).Then(offer...),
+	)
+}
+
+// isTooBig matches the ICMP error "packet too big".
+func isTooBig(f nft.Family) nft.Rule {
+	if f == nft.IPv4 {
+		return all.Protocol(unix.IPPROTO_ICMP).Transport(0, 3, 4) // RFC 1191 section 4
 	}
+	return all.Protocol(unix.IPPROTO_ICMPV6).Transport(0, 2) // RFC 4443 section 3.2
 }
 
 // isInLap matches the segments that a node has passed, by their TTL.
@@ -210,14 +228,17 @@ func (t rules) passOn(r Ring, offer nft.Rule) []nft.Rule {
 
 // copyTo sends a copy to another node of a ring. Its TTL is lower by one.
 func (t rules) copyTo(node netip.Addr, r Ring) nft.Rule {
-	if t.usesTee {
+	switch {
+	case t.usesTee:
 		return all.Tee(node, r.LinkName)
+	case r.InTunnel:
+		return all.DupByRoute(node)
 	}
 	return all.Dup(node)
 }
 
 // addRanges adds a set of ranges.
-func (t rules) addRanges(name string, ranges [][2]netip.Addr) *nftables.Set {
+func addRanges(b *nft.Builder, name string, ranges [][2]netip.Addr) *nftables.Set {
 	var elements []nftables.SetElement
 	for _, r := range ranges {
 		elements = append(elements, nftables.SetElement{Key: r[0].AsSlice()})
@@ -225,16 +246,8 @@ func (t rules) addRanges(name string, ranges [][2]netip.Addr) *nftables.Set {
 			elements = append(elements, nftables.SetElement{Key: end.AsSlice(), IntervalEnd: true})
 		}
 	}
-	return t.Set(&nftables.Set{Name: name, KeyType: t.family.AddressType(), Interval: true}, elements...)
-}
-
-// addressIn matches the packets whose address at an offset of the IP header is in a set.
-func (t rules) addressIn(offset uint32, set *nftables.Set) nft.Rule {
-	return nft.Rule{t.loadAddress(offset), &expr.Lookup{SourceRegister: 1, SetName: set.Name, SetID: set.ID}}
-}
-
-func (t rules) loadAddress(offset uint32) expr.Any {
-	return &expr.Payload{DestRegister: 1, Base: expr.PayloadBaseNetworkHeader, Offset: offset, Len: t.family.AddressType().Bytes}
+	key := nft.FamilyOf(ranges[0][0]).AddressType()
+	return b.Set(&nftables.Set{Name: name, KeyType: key, Interval: true}, elements...)
 }
 
 func (t rules) ttl(op expr.CmpOp, value int) nft.Rule {

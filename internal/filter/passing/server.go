@@ -25,24 +25,39 @@ const (
 
 // Serve answers one speaker at a time, until ctx ends. The speaker logs and reports the errors.
 func Serve(ctx context.Context, socket string, role Role) error {
-	families := []*family{{Family: nft.IPv4, role: role}, {Family: nft.IPv6, role: role}}
+	s := newServer(role)
 	err := wire.Serve(ctx, socket, func(requests *bufio.Scanner, answers *json.Encoder) {
 		for requests.Scan() {
 			var result Result
 			state, err := parseState(requests.Bytes()) // an invalid request removes the rules
-			for _, f := range families {
-				err = errors.Join(err, f.apply(state, &result))
-			}
-			if err != nil {
+			if err := errors.Join(err, s.apply(state, &result)); err != nil {
 				result.Error = err.Error()
 			}
 			_ = answers.Encode(result) // the next read fails, too
 		}
 	})
-	for _, f := range families {
-		err = errors.Join(err, f.stop())
+	return errors.Join(err, s.ipv4.stop(), s.ipv6.stop())
+}
+
+type server struct {
+	ipv4, ipv6 family
+	// tunnel is nil if the role leaves the tunnel alone.
+	tunnel *tunnel
+}
+
+func newServer(role Role) *server {
+	s := &server{ipv4: family{Family: nft.IPv4, role: role}, ipv6: family{Family: nft.IPv6, role: role}}
+	if !role.endsWithProcess {
+		s.tunnel = &tunnel{}
 	}
-	return err
+	return s
+}
+
+func (s *server) apply(state State, result *Result) (err error) {
+	if s.tunnel != nil {
+		state, err = s.tunnel.apply(state)
+	}
+	return errors.Join(err, s.ipv4.apply(state, result), s.ipv6.apply(state, result))
 }
 
 // family has the table of one IP family.
@@ -77,7 +92,7 @@ func (f *family) apply(s State, result *Result) error {
 	if f.refusal != nil && time.Since(f.refusedAt) < retryPause {
 		return f.refusal
 	}
-	wanted := content{rings: rings, drained: s.Drained}
+	wanted := content{rings: rings, drained: s.Drained, outer: s.Tunnel.outerAddresses()}
 	if !f.renew(wanted, s, result) {
 		if err := f.install(wanted, s); err != nil {
 			_ = f.remove() // the former rules may lead to nodes that are gone
@@ -87,7 +102,7 @@ func (f *family) apply(s State, result *Result) error {
 			return f.refusal
 		}
 	}
-	f.prober.send(rings, s.Unprobed)
+	f.prober.send(wanted, s.Unprobed)
 	result.Firewalled = cmp.Or(result.Firewalled, f.prober.firstFirewalled())
 	if !s.Hold { // the ACKs would get no reset
 		f.nudger.work(f.table, s.Nudge, f.role.tag)

@@ -15,7 +15,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// snapshot converts the kernel's lists of links and addresses. It leaves out the loopback link.
+// snapshot converts the kernel's lists of links and addresses. It leaves out the loopback link, and
+// Herald's own tunnel.
 func snapshot(links []netlink.Link, addrs []netlink.Addr, exclude []*regexp.Regexp) []lb.Link {
 	byIndex := map[int]netlink.Link{}
 	for _, l := range links {
@@ -26,7 +27,7 @@ func snapshot(links []netlink.Link, addrs []netlink.Addr, exclude []*regexp.Rege
 	out := []lb.Link{}
 	for _, l := range links {
 		a := l.Attrs()
-		if a.RawFlags&unix.IFF_LOOPBACK != 0 {
+		if a.RawFlags&unix.IFF_LOOPBACK != 0 || a.Name == lb.TunnelLink {
 			continue
 		}
 		value := lb.Link{Name: a.Name, Index: a.Index, MAC: a.HardwareAddr, Addrs: prefixes[a.Index], Preferred: preferred[a.Index], Bonded: bonded[a.Index]}

@@ -74,7 +74,9 @@ func (b *Builder) addChain(chain *nftables.Chain, rules []Rule) {
 	chain.Table = b.table
 	b.conn.AddChain(chain)
 	for _, expressions := range rules {
-		b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: chain, Exprs: expressions})
+		if len(expressions) > 0 { // so a caller can leave a rule out
+			b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: chain, Exprs: expressions})
+		}
 	}
 }
 

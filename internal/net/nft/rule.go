@@ -38,6 +38,11 @@ func (r Rule) Dup(to netip.Addr) Rule {
 		&expr.Dup{RegAddr: 1, RegDev: 2, IsRegDevSet: true})
 }
 
+// DupByRoute is like Dup, on the link that the routes choose for the neighbor.
+func (r Rule) DupByRoute(to netip.Addr) Rule {
+	return r.Then(&expr.Immediate{Register: 1, Data: to.AsSlice()}, &expr.Dup{RegAddr: 1})
+}
+
 // Tee is like Dup, with the target TEE of iptables. Some kernels have only that.
 func (r Rule) Tee(to netip.Addr, link string) Rule {
 	// struct xt_tee_tginfo has an address, the name of a link, and a pointer for the kernel.
@@ -69,6 +74,25 @@ func (r Rule) Address(offset uint32, want netip.Addr) Rule {
 		DestRegister: 1, Base: expr.PayloadBaseNetworkHeader, Offset: offset, Len: uint32(want.BitLen() / 8),
 	}
 	return r.Then(load, &expr.Cmp{Register: 1, Data: want.AsSlice()})
+}
+
+// AddressIn is like Address, for the addresses in a set.
+func (r Rule) AddressIn(offset uint32, set *nftables.Set) Rule {
+	return r.LoadAddress(offset, set).Then(&expr.Lookup{SourceRegister: 1, SetName: set.Name, SetID: set.ID})
+}
+
+// LoadAddress loads an address of the IP header into register 1, as a key for a set.
+func (r Rule) LoadAddress(offset uint32, set *nftables.Set) Rule {
+	return r.Then(&expr.Payload{
+		DestRegister: 1, Base: expr.PayloadBaseNetworkHeader, Offset: offset, Len: set.KeyType.Bytes,
+	})
+}
+
+// LongerThan matches by the size of a packet. Several segments can travel as one packet.
+func (r Rule) LongerThan(size uint32) Rule {
+	return r.Then(&expr.Meta{Key: expr.MetaKeyLEN, Register: 1},
+		&expr.Byteorder{SourceRegister: 1, DestRegister: 1, Op: expr.ByteorderHton, Len: 4, Size: 4},
+		&expr.Cmp{Op: expr.CmpOpGt, Register: 1, Data: binary.BigEndian.AppendUint32(nil, size)})
 }
 
 // Prefix is like Address, for a network whose length is a multiple of 8.

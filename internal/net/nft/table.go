@@ -111,6 +111,11 @@ func OpenIP(name string, f Family, port uint16, flags ...Flag) (*Table, error) {
 	return t, err
 }
 
+// OpenLasting returns a Table of type inet without flags. Its rules always apply.
+func OpenLasting(name string) (*Table, error) {
+	return open(&nftables.Table{Family: nftables.TableFamilyINet, Name: name}, Family{}, nil)
+}
+
 func open(table *nftables.Table, f Family, flags []Flag) (*Table, error) {
 	reader, err := nftables.New(nftables.AsLasting())
 	if err != nil {
@@ -192,7 +197,9 @@ func (t *Table) Replace(fill func(*Builder), flags ...bool) error {
 		return err
 	}
 	b := &Builder{conn: c, table: c.AddTable(t.table)}
-	b.addFlags(t, flags)
+	if len(t.flags) > 0 {
+		b.addFlags(t, flags)
+	}
 	fill(b)
 	if b.err != nil {
 		return b.err

@@ -28,6 +28,8 @@ import (
 type Settings struct {
 	Node    lb.NodeName
 	Enabled bool
+	// Tunnel lets the rings run in the tunnel, in place of the links.
+	Tunnel bool
 	// Socket is the path of the filter's socket for this job.
 	Socket string
 	// Wait is how long a silent node may take to return.
@@ -166,20 +168,6 @@ func (l *Loop) step(ctx context.Context) time.Duration {
 	return decision.Pause
 }
 
-func (l *Loop) stateOf(d secondchance.Decision, w *wish) passing.State {
-	s := passing.State{
-		Hold: d.Hold, Nudge: d.Nudge, Drained: w != nil && w.drained, Unprobed: d.Unprobed,
-		Lifetime: l.settings.RestartTime + extraLifetime,
-	}
-	for _, r := range d.Rings {
-		s.Rings = append(s.Rings, passing.Ring{
-			Link: r.Link.Index, LinkName: r.Link.Name, BridgeMAC: r.Link.BridgeMAC,
-			Ranges: r.Ranges, Self: r.Self, Others: r.Others, Carriers: r.Carriers,
-		})
-	}
-	return s
-}
-
 // facts returns no groups if this node must not take part. The state is empty while the speaker starts.
 func (l *Loop) facts(w *wish) (f secondchance.Facts, status lb.SecondChance) {
 	otherProxy := l.OtherProxy()
@@ -194,7 +182,11 @@ func (l *Loop) facts(w *wish) (f secondchance.Facts, status lb.SecondChance) {
 			status = lb.SecondChance{State: lb.FilterNoEffect, Message: otherProxy}
 		default:
 			status.State = lb.FilterWorking
+			status.Tunnel = l.settings.Tunnel
 			f = factsOf(v, w.groups)
+			if l.settings.Tunnel {
+				f.Tunnel = &secondchance.Underlay{Down: v.GossipDown, Silent: v.Isolated}
+			}
 		}
 	})
 	f.Fitness = l.Liveness.Grades().Nodes
@@ -246,7 +238,7 @@ func (l *Loop) report(status lb.SecondChance, d secondchance.Decision, result pa
 		status = lb.SecondChance{State: absent.State, Message: absent.Message}
 		d = secondchance.Decision{}
 	case result.Error != "":
-		status = lb.SecondChance{State: lb.FilterRefused, Message: result.Error}
+		status = lb.SecondChance{State: lb.FilterRefused, Message: result.Error, Tunnel: status.Tunnel}
 	case !d.Settled:
 		status = l.status
 	default:

@@ -14,6 +14,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/alive/liveness"
 	"github.com/herald-lb/herald/internal/filter/passing"
+	"github.com/herald-lb/herald/internal/filter/vxlan"
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/wake"
@@ -256,6 +257,26 @@ func TestADrainReachesTheFilterAtOnce(t *testing.T) {
 		w.with(func() {
 			if last := w.requests[len(w.requests)-1]; !last.Drained {
 				t.Errorf("the filter has %+v", last)
+			}
+		})
+	})
+}
+
+func TestTheFilterTakesTheTunnelThatThePlannerDecides(t *testing.T) {
+	if lb.TunnelLink != vxlan.Name || lb.TunnelPort != vxlan.Port {
+		t.Error("the speaker and the filter mean different tunnels")
+	}
+	inWorld(t, func(w *world, s *Settings) {
+		s.Tunnel = true
+		w.view.Self.Addr = netip.MustParseAddrPort("10.1.0.1:7946")
+		w.view.Others[0].Addr = netip.MustParseAddrPort("10.2.0.1:7946")
+	}, func(w *world) {
+		w.expect("at rest", false, 1)
+		w.with(func() {
+			last := w.requests[len(w.requests)-1]
+			hasPeer := last.Tunnel != nil && last.Tunnel.Peers[0].Outer == w.view.Others[0].Addr.Addr()
+			if !hasPeer || !last.Rings[0].InTunnel || len(last.Rings[0].Entries) != 1 || !w.reports[0].Tunnel {
+				t.Errorf("the filter has %+v, and the report is %+v", last, w.reports)
 			}
 		})
 	})

@@ -292,6 +292,9 @@ speaker:
   # a move of their address or route. This needs the filter.
   secondChance:
     enabled: true
+    # Pass them in a VXLAN tunnel on UDP port 7948. The nodes then need no common subnet, as in racks,
+    # and the network sees no foreign source address.
+    tunnel: false
     # How long the open connections through a silent node wait for it, from the start of its silence,
     # up to 1m. Empty means 5s.
     wait: ""

@@ -90,6 +90,9 @@ spec:
             {{- else if not (has (toString .secondChance.wait) (list "" "<nil>")) }}
             - --second-chance-wait={{ .secondChance.wait }}
             {{- end }}
+            {{- if and .secondChance.enabled .secondChance.tunnel }}
+            - --second-chance-tunnel
+            {{- end }}
             {{- if and .filter.enabled (ne (toString .filter.resetDelay) "") }}
             - --dead-pod-reset-delay={{ .filter.resetDelay }}
             {{- end }}
