@@ -152,7 +152,10 @@ func TestAFloodIsNotMultipliedForLong(t *testing.T) {
 }
 
 func TestOnlyWorkingHopsAnswerProbes(t *testing.T) {
-	inBothFamilies(t, 7, func(l *lan) {
+	inBothFamilies(t, 8, func(l *lan) {
+		mute := l.stateOf(l.nodes[7])
+		mute.Mute = true
+		l.nodes[7].apply(mute)
 		prober, good := l.nodes[0], l.nodes[1]
 		filtered, firewalled, without, strict, blocked := l.nodes[2], l.nodes[3], l.nodes[4], l.nodes[5], l.nodes[6]
 		_, err := runNft(fmt.Sprintf(`table bridge guard { chain c { type filter hook forward priority -200;
@@ -167,6 +170,8 @@ func TestOnlyWorkingHopsAnswerProbes(t *testing.T) {
 		blocked.nft(fmt.Sprintf("table inet wall { chain c { type filter hook prerouting priority raw; %s daddr %s drop; }; }",
 			l.nftType, l.service.Addr()))
 
+		time.Sleep(short)
+		prober.apply(l.stateOf(prober)) // reads the earlier answers
 		var answered []netip.Addr
 		l.await("three answers", func() bool {
 			answered = append(answered, prober.apply(l.stateOf(prober)).Answered...)

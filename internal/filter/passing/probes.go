@@ -111,7 +111,7 @@ func (p *prober) addRules(t rules, c content, rings []ringRules) nft.Rule {
 	var late []nft.Rule
 	for _, r := range rings {
 		for _, to := range r.Others {
-			if hasRule[hop{r.Link, to}] {
+			if c.mute || hasRule[hop{r.Link, to}] {
 				continue
 			}
 			hasRule[hop{r.Link, to}] = true

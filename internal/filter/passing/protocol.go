@@ -63,6 +63,8 @@ type State struct {
 	Nudge bool `json:"nudge,omitempty"`
 	// Drained means that this node may lose power at any moment. Others note its connections.
 	Drained bool `json:"drained,omitempty"`
+	// Mute means that this node answers no probes, so that the others skip it.
+	Mute bool `json:"mute,omitempty"`
 	// Unprobed lists the nodes that get no probe this time.
 	Unprobed []netip.Addr `json:"unprobed,omitempty"`
 	// Lifetime is how long the rings apply without another request.

@@ -45,8 +45,8 @@ const passedCounter, lapsCounter, floodCounter, openedCounter = "passed", "laps"
 
 // content is what a table is built from.
 type content struct {
-	rings   []Ring
-	drained bool
+	rings         []Ring
+	drained, mute bool
 	// outer has the outer address of each inner one of the tunnel.
 	outer map[netip.Addr]netip.Addr
 }
@@ -57,7 +57,8 @@ func (c content) idOf(node netip.Addr) uint32 {
 }
 
 func (c content) equal(o content) bool {
-	return c.drained == o.drained && maps.Equal(c.outer, o.outer) && slices.EqualFunc(c.rings, o.rings, Ring.equal)
+	sameFlags := c.drained == o.drained && c.mute == o.mute
+	return sameFlags && maps.Equal(c.outer, o.outer) && slices.EqualFunc(c.rings, o.rings, Ring.equal)
 }
 
 // rules builds a table. "nft list table ip herald-second-chance" shows the result.

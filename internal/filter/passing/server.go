@@ -92,7 +92,7 @@ func (f *family) apply(s State, result *Result) error {
 	if f.refusal != nil && time.Since(f.refusedAt) < retryPause {
 		return f.refusal
 	}
-	wanted := content{rings: rings, drained: s.Drained, outer: s.Tunnel.outerAddresses()}
+	wanted := content{rings: rings, drained: s.Drained, mute: s.Mute, outer: s.Tunnel.outerAddresses()}
 	if !f.renew(wanted, s, result) {
 		if err := f.install(wanted, s); err != nil {
 			_ = f.remove() // the former rules may lead to nodes that are gone

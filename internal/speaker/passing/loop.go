@@ -189,7 +189,9 @@ func (l *Loop) facts(w *wish) (f secondchance.Facts, status lb.SecondChance) {
 			}
 		}
 	})
-	f.Fitness = l.Liveness.Grades().Nodes
+	grades := l.Liveness.Grades()
+	f.Fitness = grades.Nodes
+	f.CutOff = grades.CutOff
 	return f, status
 }
 

@@ -8,7 +8,8 @@ import (
 // stateOf puts a decision into the words of the filter, which does not import the planner.
 func (l *Loop) stateOf(d secondchance.Decision, w *wish) passing.State {
 	s := passing.State{
-		Hold: d.Hold, Nudge: d.Nudge, Drained: w != nil && w.drained, Unprobed: d.Unprobed,
+		Hold: d.Hold, Nudge: d.Nudge, Mute: d.Mute,
+		Drained: w != nil && w.drained, Unprobed: d.Unprobed,
 		Lifetime: l.settings.RestartTime + extraLifetime,
 	}
 	if len(d.Tunnel) > 0 {
