@@ -151,6 +151,7 @@ var experiments = []experiment{
 		simulated: lightNodes, compared: true, inTurns: true, runs: 30, measure: unmoved,
 	},
 	{name: "moved-upload", what: "throughput of an upload that passes 2 other nodes", simulated: pinnedMoves, runs: 10, measure: movedUpload},
+	{name: "tunnel-upload", what: "the same in the tunnel", simulated: pinnedMoves, runs: 10, measure: tunnelUpload},
 	{name: "lap", what: "round trip of a segment that passes 15 other nodes", simulated: pinnedMoves, runs: 10, measure: lapDelay},
 	{
 		name: "burst", what: "until 1,000 new Services have an address, in a complete cluster",

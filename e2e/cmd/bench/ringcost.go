@@ -24,13 +24,25 @@ const sampleTime = time.Second
 var forwardedPort = netip.AddrPortFrom(netip.MustParseAddr(pingAddress), 80)
 
 // installForwarder creates a lab with pingObjects, whose Service also has port 80.
-func (t *trial) installForwarder(ctx context.Context, nodes int) error {
+func (t *trial) installForwarder(ctx context.Context, nodes int, speakerFlags ...string) error {
 	objects := strings.ReplaceAll(pingObjects, "ports: [", "ports: [{name: http, port: 80}, ")
 	return steps(
 		func() error { return t.install(ctx, lab.Options{Light: true, Nodes: nodes}, objects) },
+		func() error { return t.addSpeakerFlags(ctx, speakerFlags) },
 		func() error { return t.awaitRing(ctx) },
 		t.stopKubernetesControllers,
 	)
+}
+
+func (t *trial) addSpeakerFlags(ctx context.Context, flags []string) error {
+	const patch = `[{"op":"add","path":"/spec/template/spec/containers/0/args/-","value":%q}]`
+	for _, flag := range flags {
+		line := "--namespace " + herald.Namespace + " patch daemonset/speaker --type json --patch "
+		if err := t.kubectl(ctx, line+fmt.Sprintf(patch, flag)); err != nil {
+			return err
+		}
+	}
+	return herald.AwaitReady(ctx, t.cluster)
 }
 
 // unmoved measures whether the rules of the second chance cost connections that do not need them
@@ -126,7 +138,14 @@ func (t *trial) connectionRate() (float64, error) {
 }
 
 // movedUpload compares an upload that passes two other nodes with the direct way.
-func movedUpload(ctx context.Context, t *trial) error {
+func movedUpload(ctx context.Context, t *trial) error { return t.compareUploads(ctx) }
+
+// tunnelUpload is like movedUpload, in the tunnel. The client's segments have the full size.
+func tunnelUpload(ctx context.Context, t *trial) error {
+	return t.compareUploads(ctx, "--second-chance-tunnel")
+}
+
+func (t *trial) compareUploads(ctx context.Context, speakerFlags ...string) error {
 	buffer := make([]byte, 256<<10)
 	upload := func(conn net.Conn) (float64, error) {
 		sent := 0
@@ -141,7 +160,7 @@ func movedUpload(ctx context.Context, t *trial) error {
 		return float64(8*sent) / 1e6 / time.Since(began).Seconds(), nil
 	}
 	discard := func(net.Conn, []byte) error { return nil }
-	byEntry, err := t.sampleEachEntry(ctx, 3, discard, upload)
+	byEntry, err := t.sampleEachEntry(ctx, 3, discard, upload, speakerFlags...)
 	if err != nil {
 		return err
 	}
@@ -192,8 +211,9 @@ func compareMedians(a, b []float64) int {
 // what it reads.
 func (t *trial) sampleEachEntry(
 	ctx context.Context, nodes int, answer func(net.Conn, []byte) error, sample func(net.Conn) (float64, error),
+	speakerFlags ...string,
 ) ([][]float64, error) {
-	if err := t.installForwarder(ctx, nodes); err != nil {
+	if err := t.installForwarder(ctx, nodes, speakerFlags...); err != nil {
 		return nil, err
 	}
 	listener, err := t.cluster.Listen(ctx, lab.Router, "tcp4", ":80")
