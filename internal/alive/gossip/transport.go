@@ -195,7 +195,7 @@ func (t *transport) DialAddressTimeout(a memberlist.Address, timeout time.Durati
 	}
 	ctx, cancel := context.WithTimeout(t.closed, timeout)
 	defer cancel()
-	dialer := net.Dialer{Control: datagram.MarkAsControl}
+	dialer := net.Dialer{Control: datagram.MarkAsControl, LocalAddr: t.sourceFor(a.Addr)}
 	conn, err := dialer.DialContext(ctx, "tcp", a.Addr)
 	if t.closed.Err() == nil {
 		t.paths.record(netip.AddrPortFrom(to.Addr().Unmap(), to.Port()), TCP, err == nil)
@@ -204,6 +204,20 @@ func (t *transport) DialAddressTimeout(a memberlist.Address, timeout time.Durati
 		return nil, err
 	}
 	return t.newStream(conn, to.Addr()), nil
+}
+
+// sourceFor returns the address from which to connect to a member, or nil to let the kernel choose.
+// It is the address at which the others reach this speaker. With another source, a node that has
+// lost the link with that address would still hear them over a second uplink. It would refute each
+// suspicion, and they would go on sending clients to its pods.
+func (t *transport) sourceFor(member string) net.Addr {
+	bind := netip.MustParseAddr(t.config.BindAddr) // memberlistConfig has checked it
+	to, err := netip.ParseAddrPort(member)
+	sameFamily := err == nil && to.Addr().Unmap().Is4() == bind.Is4()
+	if bind.IsUnspecified() || !sameFamily {
+		return nil
+	}
+	return net.TCPAddrFromAddrPort(netip.AddrPortFrom(bind, 0))
 }
 
 // hold opens a connection to a member. The connection stays open as long as that member's process runs.
