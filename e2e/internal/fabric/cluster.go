@@ -38,29 +38,34 @@ func addressesEndingIn(number int) []netip.Addr {
 	}
 }
 
-// webPod takes a name and a node. The pod serves for 90 s after its deletion, so its connections
-// must outlast the event that deletes it.
+// webPod takes a name and a node. It is a ReplicaSet, because Herald marks no pod without an owner.
+// The pod serves for 90 s after its deletion, so its connections must outlast the event that
+// deletes it.
 const webPod = `---
-apiVersion: v1
-kind: Pod
-metadata: {name: %[1]s, labels: {app: web}}
+apiVersion: apps/v1
+kind: ReplicaSet
+metadata: {name: %[1]s}
 spec:
-  nodeName: %[2]s
-  terminationGracePeriodSeconds: 95
-  containers:
-  - name: web
-    image: lab.herald/web:1
-    env: [{name: NODE_NAME, value: %[2]s}]
-    ports: [{name: http, containerPort: 8080}]
-    readinessProbe: {httpGet: {path: /, port: http}, periodSeconds: 1, timeoutSeconds: 10, failureThreshold: 10}
-    lifecycle: {preStop: {sleep: {seconds: 90}}}
+  selector: {matchLabels: {set: %[1]s}}
+  template:
+    metadata: {labels: {app: web, set: %[1]s}}
+    spec:
+      nodeName: %[2]s
+      terminationGracePeriodSeconds: 95
+      containers:
+      - name: web
+        image: lab.herald/web:1
+        env: [{name: NODE_NAME, value: %[2]s}]
+        ports: [{name: http, containerPort: 8080}]
+        readinessProbe: {httpGet: {path: /, port: http}, periodSeconds: 1, timeoutSeconds: 10, failureThreshold: 10}
+        lifecycle: {preStop: {sleep: {seconds: 90}}}
 `
 
 // Cluster is a lab with a fabric, in which each node has a pod of the [Services].
 type Cluster struct {
 	lab    *lab.Lab
 	tunnel bool
-	// pods has the pod of each node, unless that pod is deleted.
+	// pods has the ReplicaSet of each node, unless that is deleted.
 	pods map[lab.Host]string
 	// created counts the pods, to give each a new name.
 	created int
@@ -116,14 +121,14 @@ func (c *Cluster) restore(ctx context.Context) error {
 // addPods returns when each of the nodes has a ready pod.
 func (c *Cluster) addPods(ctx context.Context, nodes ...lab.Host) error {
 	var manifests strings.Builder
-	wait := "wait --for condition=Ready --timeout 2m"
+	wait := "wait --for jsonpath={.status.readyReplicas}=1 --timeout 2m"
 	for _, node := range nodes {
 		if c.pods[node] == "" {
 			c.created++
 			c.pods[node] = fmt.Sprint("web-", c.created)
 		}
 		fmt.Fprintf(&manifests, webPod, c.pods[node], node)
-		wait += " pod/" + c.pods[node]
+		wait += " replicaset/" + c.pods[node]
 	}
 	if err := c.lab.Apply(ctx, manifests.String()); err != nil {
 		return err
@@ -135,7 +140,7 @@ func (c *Cluster) addPods(ctx context.Context, nodes ...lab.Host) error {
 func (c *Cluster) deletePods(ctx context.Context, nodes ...lab.Host) error {
 	command := "delete --wait=false"
 	for _, node := range nodes {
-		command += " pod/" + c.pods[node]
+		command += " replicaset/" + c.pods[node]
 		delete(c.pods, node)
 	}
 	return c.kubectl(ctx, command)
