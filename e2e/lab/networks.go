@@ -25,9 +25,9 @@ const (
 	FarLAN
 	// Far2LAN connects eth0 of the host "far2". The host "router2" connects Far2LAN to LAN.
 	Far2LAN
-	// UplinkA and UplinkB are the cables from eth0 and eth1 of a node in a [Rack] to its two leaves.
-	// They have no switch.
+	// UplinkA is the cable from eth0 of a node in a [Rack] to leaf a. It has no switch.
 	UplinkA
+	// UplinkB is the cable from eth1 of such a node to leaf b.
 	UplinkB
 )
 

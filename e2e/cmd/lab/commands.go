@@ -51,9 +51,9 @@ func init() {
 		{"down", "", "stop the lab and remove everything that it created", down},
 		{"purge", "", "stop all labs, and remove their files and the cache of programs", purge},
 		{"status", "", "list the hosts and their state", status},
-		{"kill", "NODE|LEAF|RACK", "simulate a power cut: disconnect the cables and kill all processes", onNode(kill)},
+		{"kill", "NODE|LEAF|RACK", "simulate a power cut: disconnect the cables and kill all processes", kill},
 		{"poweroff", "NODE", "shut a node down", onNode((*lab.Lab).PowerOff)},
-		{"poweron", "NODE|LEAF|RACK", "connect the cables, start it, and wait until it is ready", onNode(powerOn)},
+		{"poweron", "NODE|LEAF|RACK", "connect the cables, start it, and wait until it is ready", powerOn},
 		{"cable", "HOST in|out|isolated [eth1]", "connect or disconnect the network cable of a host, or let the switch drop its packets", cable},
 		{"busy", "NODE [--mbit N] [--queue DURATION] [--bursts]", "fill a queue on the switch port of a node with TCP until Ctrl-C, then print the delay", busy},
 		{
@@ -231,24 +231,24 @@ func onNode(do nodeAction) func(context.Context, invocation) error {
 	}
 }
 
-func kill(l *lab.Lab, ctx context.Context, target lab.Host) error {
-	if rack, ok := parseRack(target); ok {
-		return l.KillRack(ctx, rack)
-	}
-	if target.IsLeaf() {
-		return l.KillLeaf(ctx, target)
-	}
-	return l.Kill(ctx, target)
-}
+var (
+	kill    = onPowered((*lab.Lab).Kill, (*lab.Lab).KillLeaf, (*lab.Lab).KillRack)
+	powerOn = onPowered((*lab.Lab).PowerOn, (*lab.Lab).PowerOnLeaf, (*lab.Lab).PowerOnRack)
+)
 
-func powerOn(l *lab.Lab, ctx context.Context, target lab.Host) error {
-	if rack, ok := parseRack(target); ok {
-		return l.PowerOnRack(ctx, rack)
-	}
-	if target.IsLeaf() {
-		return l.PowerOnLeaf(ctx, target)
-	}
-	return l.PowerOn(ctx, target)
+type rackAction func(*lab.Lab, context.Context, lab.Rack) error
+
+// onPowered returns a command whose argument is a node, a leaf or a rack.
+func onPowered(node, leaf nodeAction, rack rackAction) func(context.Context, invocation) error {
+	return onNode(func(l *lab.Lab, ctx context.Context, target lab.Host) error {
+		if number, isRack := parseRack(target); isRack {
+			return rack(l, ctx, number)
+		}
+		if target.IsLeaf() {
+			return leaf(l, ctx, target)
+		}
+		return node(l, ctx, target)
+	})
 }
 
 // parseRack reads a name like rack1.

@@ -35,8 +35,6 @@ var frrPrograms = []string{zebra, bfdd, bgpd}
 // Host returns the host on which FRR runs.
 func (f *FRR) Host() lab.Host { return f.host }
 
-func (f *FRR) dir(name string) string { return f.lab.FRRFile(f.host, name) }
-
 // Start starts FRR with the configuration, and returns when FRR accepts connections.
 func (f *FRR) Start(ctx context.Context, c Config) error {
 	for _, program := range frrPrograms {
