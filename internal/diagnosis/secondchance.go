@@ -197,7 +197,8 @@ func (d *Diagnosis) explainSilentHops(pool lb.PoolName, from lb.NodeName, silent
 		where = "the tunnel"
 	}
 	cause := fmt.Sprintf("%s gets no answer to its probes from %s in %s", from, lb.JoinNames(silent), where)
-	rule := fmt.Sprintf("In the firewall of each node, permit outgoing TCP from any source to all addresses of pool %s.", pool)
+	rule := fmt.Sprintf("In the firewall of each node, permit outgoing TCP from any source to all addresses of pool %s. "+
+		"To let silent clients get a reset after a reboot, also permit it from these addresses.", pool)
 	const loose = " net.netfilter.nf_conntrack_tcp_loose must be 1."
 	switch {
 	case report.Message != "": // a working speaker has one only if its own node drops the probes

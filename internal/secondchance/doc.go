@@ -47,7 +47,8 @@
 //     which goes to its default gateway.
 //   - Silent clients get no reset after a shutdown without a drain if the node's network stops before
 //     its filter, or if the next two nodes of its ring go at the same time. Nor do they behind a
-//     firewall that drops segments outside the TCP window, such as pf.
+//     firewall that drops segments outside the TCP window, such as pf. Nor do they if a reload of
+//     the firewalls has deleted the notes in the last minute.
 //   - If a client reuses the ports of a closed connection that another node still tracks, the new one
 //     survives a move. With sequence numbers that happen to fit the old one, as from another machine
 //     behind the same NAT router, it can wait for 2 minutes, and then get a reset.

@@ -41,8 +41,6 @@ type Decision struct {
 	Hold bool
 	// Nudge means that connections may have been lost, and that silent clients must find out.
 	Nudge bool
-	// Mute means that this node must answer no probes.
-	Mute bool
 	// Unprobed lists the nodes that get no probe this time.
 	Unprobed []netip.Addr
 	// Pause is the time until the next update, unless the facts change sooner.
@@ -59,9 +57,6 @@ type Decision struct {
 // Update decides. The caller then sends a probe to the Others of each ring, except to the Unprobed.
 func (p *Planner) Update(now Time, f Facts) Decision {
 	d := Decision{Pause: RestPause, Settled: true}
-	// The others skip a node that says that it has lost the pod network. One that is cut off cannot
-	// tell them, but may still get their segments on a second link, where they would hang.
-	d.Mute = f.CutOff && f.Fitness[f.Self].PodNetwork.Has(fitness.Failed)
 	next := Planner{Wait: p.Wait, hops: map[netip.Addr]*hop{}, addresses: map[place]netip.Addr{}, probedAt: now}
 	links, ranges := 0, 0
 	for _, g := range f.Groups {

@@ -477,16 +477,3 @@ func TestAnAddressKeepsItsRingWhileItsPoolIsGone(t *testing.T) {
 		t.Errorf("ranges: %s", got)
 	}
 }
-
-func TestOnlyANodeThatIsCutOffFromThePodsIsMute(t *testing.T) {
-	for _, cutOff := range []bool{false, true} {
-		for _, podNetwork := range []fitness.Evidence{fitness.Works, fitness.Failed} {
-			c := settled(t, 3)
-			c.facts.CutOff = cutOff
-			c.facts.Fitness = fitness.Nodes{nameOf(2): {Signs: fitness.Signs{PodNetwork: fitness.Both(podNetwork)}}}
-			if c.run(0); c.Mute != (cutOff && podNetwork == fitness.Failed) {
-				t.Errorf("cut off: %t, pod network: %v; mute: %t", cutOff, podNetwork, c.Mute)
-			}
-		}
-	}
-}

@@ -31,8 +31,6 @@ type Facts struct {
 	Nodes map[lb.NodeName]Node
 	// Fitness holds the results of the nodes' checks.
 	Fitness fitness.Nodes
-	// CutOff means that this node hears no other speaker.
-	CutOff bool
 	// Answered lists the addresses that have answered a probe since the last update.
 	Answered []netip.Addr
 }

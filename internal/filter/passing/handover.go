@@ -15,8 +15,8 @@ import (
 const (
 	// maxHeirs is 2, because the next node may shut down at the same time.
 	maxHeirs = 2
-	// renewalPause lets the notes of a drained node last for as long as its connections.
-	renewalPause = noteLife / 4
+	// renewalPause spaces the repetitions of all notes. A reload of an heir's firewall can delete them.
+	renewalPause = time.Minute
 	// A read of connection tracking can take seconds. The next one waits so many times as long.
 	restFactor = 10
 )
@@ -26,8 +26,9 @@ var hasNoNumbers = hasField(sequenceOffset, 0).Then(hasField(acknowledgmentOffse
 
 // handover remembers what the heirs know. Its zero value has told them nothing.
 type handover struct {
-	// told has the connections that the heirs have noted since renewedAt.
-	told      map[connection]bool
+	// told has the connections that the heirs have noted.
+	told map[connection]bool
+	// renewedAt is when they were last told of all.
 	renewedAt time.Time
 	// restUntil is the earliest time for the next read of connection tracking.
 	restUntil time.Time
@@ -44,21 +45,21 @@ func (f *family) handOverIfDue() error {
 		return nil
 	}
 	hasNew := f.table.Increase(openedCounter, &h.opened) > 0
-	needsRenewal := began.Sub(h.renewedAt) >= renewalPause
+	needsRenewal := h.renewedAt.IsZero() || len(h.told) > 0 && began.Sub(h.renewedAt) >= renewalPause
 	if !hasNew && !needsRenewal {
 		return nil
 	}
 	if needsRenewal {
-		h.told = nil
 		h.renewedAt = began
 	}
-	err := f.handOver()
+	err := f.handOver(needsRenewal)
 	h.restUntil = time.Now().Add(restFactor * time.Since(began))
 	return err
 }
 
-// handOver tells the heirs which connections are new, and which have ended.
-func (f *family) handOver() error {
+// handOver tells the heirs which connections are new, and which have ended. A renewal repeats the
+// known ones, too.
+func (f *family) handOver(isRenewal bool) error {
 	open, err := f.openConnections()
 	if err != nil {
 		return err
@@ -69,7 +70,7 @@ func (f *family) handOver() error {
 		}
 	}
 	for c := range open {
-		if !f.handover.told[c] {
+		if isRenewal || !f.handover.told[c] {
 			f.tellHeirs(c, nft.ACK)
 		}
 	}

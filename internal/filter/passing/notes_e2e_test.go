@@ -118,6 +118,11 @@ func TestADrainedNodeKeepsItsHeirsUpToDate(t *testing.T) {
 			l.openAt(drained)
 			return !heir.hasNoted(early)
 		})
+
+		heir.nft("flush ruleset")
+		heir.apply(l.stateOf(heir))
+		drained.filter.handover.renewedAt = time.Now().Add(-renewalPause)
+		awaitNotes("the renewal", func() bool { return heir.hasNoted(late) })
 	})
 }
 

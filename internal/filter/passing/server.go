@@ -173,7 +173,7 @@ func (f *family) stop() error {
 	case f.table == nil:
 		return nil
 	}
-	return f.handOver()
+	return f.handOver(true)
 }
 
 func (f *family) remove() (err error) {

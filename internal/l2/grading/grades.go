@@ -33,6 +33,8 @@ type Grades struct {
 	// CutOff means that this node has lost its way to all other nodes. Only BGP goes by that: over
 	// layer 2, the other nodes take its addresses.
 	CutOff bool
+	// CutOffFromPods means that its check of the pod network has failed, too.
+	CutOffFromPods bool
 	// WithoutAPI lists the other nodes whose speakers say that they have lost the API server, sorted.
 	WithoutAPI []lb.NodeName
 }
@@ -118,6 +120,7 @@ func (g *Grader) Update(now liveness.Time, v *liveness.View) Result {
 	before := g.grades
 	g.grades = Grades{Nodes: before.Nodes, Gossips: v.Gossips}
 	g.grades.CutOff = g.updateCutOff(v)
+	g.grades.CutOffFromPods = g.grades.CutOff && g.own.checked.PodNetwork.Has(fitness.Failed)
 	g.out.Regraded = g.grades.CutOff != before.CutOff
 	for _, n := range v.Others {
 		g.grades.HasMetalLB = g.grades.HasMetalLB || n.IsMetalLB && n.Forwards

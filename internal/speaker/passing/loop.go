@@ -189,9 +189,7 @@ func (l *Loop) facts(w *wish) (f secondchance.Facts, status lb.SecondChance) {
 			}
 		}
 	})
-	grades := l.Liveness.Grades()
-	f.Fitness = grades.Nodes
-	f.CutOff = grades.CutOff
+	f.Fitness = l.Liveness.Grades().Nodes
 	return f, status
 }
 

@@ -34,6 +34,7 @@ type world struct {
 	view       liveness.View
 	otherProxy string
 	silent     bool
+	grades     ownership.Grades
 	failure    error
 	refusal    string
 	// answers are those to the probes of the last request.
@@ -99,8 +100,13 @@ func (w *world) pass(d time.Duration) {
 func (w *world) InspectNodes(read func(*liveness.View)) { w.with(func() { read(&w.view) }) }
 func (w *world) PresenceChanged() <-chan struct{}       { return w.changed }
 func (w *world) Now() liveness.Time                     { return time.Since(w.zero) }
-func (w *world) Grades() ownership.Grades               { return ownership.Grades{} }
-func (w *world) Close()                                 {}
+
+func (w *world) Grades() (g ownership.Grades) {
+	w.with(func() { g = w.grades })
+	return g
+}
+
+func (w *world) Close() {}
 
 func (w *world) Apply(_ context.Context, s passing.State) (passing.Result, error) {
 	w.mu.Lock()
@@ -279,5 +285,19 @@ func TestTheFilterTakesTheTunnelThatThePlannerDecides(t *testing.T) {
 				t.Errorf("the filter has %+v, and the report is %+v", last, w.reports)
 			}
 		})
+	})
+}
+
+func TestOnlyANodeThatIsCutOffFromThePodsIsMute(t *testing.T) {
+	inWorld(t, nil, func(w *world) {
+		for _, fromPods := range []bool{false, true, false} {
+			w.with(func() { w.grades.CutOff, w.grades.CutOffFromPods = true, fromPods })
+			w.pass(secondchance.RestPause)
+			w.with(func() {
+				if last := w.requests[len(w.requests)-1]; last.Mute != fromPods {
+					t.Errorf("cut off from the pods: %t; the filter has %+v", fromPods, last)
+				}
+			})
+		}
 	})
 }
