@@ -155,7 +155,11 @@ func (c *Cluster) emptyRack(ctx context.Context) error {
 	if err := c.deletePods(ctx, rack.Nodes()...); err != nil {
 		return err
 	}
-	return c.awaitRoutes(ctx, localService, c.nodesExcept(rack.Nodes()...))
+	// While the pods terminate, the rack's own leaves keep their routes as the last choice.
+	otherLeaves := len(lab.Leaves()) - len(rack.Leaves())
+	return herald.Await(ctx, "the spine to leave the rack", func(context.Context) error {
+		return c.checkHops(lab.Spine, localService, otherLeaves)
+	})
 }
 
 func (c *Cluster) nodesExcept(some ...lab.Host) []lab.Host {
