@@ -19,8 +19,8 @@ import (
 // connection then gets its reset, and a living one only a duplicate ACK.
 const (
 	noteSet = "notes"
-	// MaxNotes is the size that the kernel gives a set which rules fill.
-	MaxNotes = 65535
+	// MaxNotes limits the set. The time that the kernel needs to list it grows with its square.
+	MaxNotes = 16384
 	// noteLife is how long a note lasts after the last segment.
 	noteLife = time.Hour
 
@@ -39,7 +39,7 @@ type connection struct {
 func (t rules) addNotes() (note, forget nft.Rule) {
 	address, port := t.family.AddressType(), nftables.TypeInetService
 	keyType := nftables.MustConcatSetType(address, port, address, port)
-	set := t.Set(&nftables.Set{Name: noteSet, KeyType: keyType, Dynamic: true, HasTimeout: true})
+	set := t.Set(&nftables.Set{Name: noteSet, KeyType: keyType, Dynamic: true, HasTimeout: true, Size: MaxNotes})
 
 	// Each part of the key fills whole registers of 4 bytes.
 	key := all.Protocol(unix.IPPROTO_TCP)

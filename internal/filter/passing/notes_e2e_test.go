@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/nftables"
+
 	"github.com/herald-lb/herald/internal/net/nft"
 	"github.com/herald-lb/herald/internal/net/nstest"
 )
@@ -130,27 +132,33 @@ func TestNotesAndNudgesAreBounded(t *testing.T) {
 	l := newLAN(t, nft.IPv4, 2)
 	node := l.nodes[0]
 	l.moveTo(node)
+	// Nobody has these addresses, so no answer deletes a note. An emulated kernel would need minutes
+	// for so many segments, so most notes are put in directly.
+	const room = 10
+	var earlier []nftables.SetElement
+	for port := range uint16(MaxNotes - room) {
+		key := slices.Concat([]byte{10, 9, 0, 1, byte(port >> 8), byte(port), 0, 0}, l.service.Addr().AsSlice(), []byte{0, 80, 0, 0})
+		earlier = append(earlier, nftables.SetElement{Key: key, Expires: noteLife})
+	}
 	l.client.Inside(t, func() error {
-		for i := range MaxNotes + 1000 {
-			// Nobody has these addresses, so no answer deletes a note.
-			client := netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 9, 0, byte(i >> 16)}), uint16(i))
+		err := node.filter.table.Restore(noteSet, earlier)
+		for port := range uint16(2 * room) {
+			client := netip.AddrPortFrom(netip.MustParseAddr("10.9.0.2"), port)
 			offer := nft.Segment{From: client, To: l.service, Flags: nft.ACK, TTL: OfferTTL}
-			if err := offer.Send(l.service.Addr(), 0); err != nil {
-				return err
-			}
+			err = errors.Join(err, offer.Send(l.service.Addr(), 0))
 		}
-		return nil
+		return err
 	})
 	node.IP(t, "route add 10.9.0.0/16 via "+l.client.address.String())
 	l.client.nft("table inet seen { chain c { type filter hook prerouting priority raw; ip daddr 10.9.0.0/16 counter; }; }")
 	s := l.stateOf(node, l.nodes[1]) // a new table must take a full set
 	node.apply(s)
-	if count := len(node.notes()); count > MaxNotes || count < MaxNotes/2 {
+	if count := len(node.notes()); count != MaxNotes {
 		t.Fatalf("%d notes", count)
 	}
 	s.Nudge = true
 	began := time.Now()
-	for range 10 {
+	for range 2 {
 		node.apply(s)
 	}
 	limit := int((time.Since(began) + roundPause).Seconds() * NudgeRate)
