@@ -4,26 +4,38 @@ package secondchance
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/herald-lb/herald/e2e/internal/herald"
+	"github.com/herald-lb/herald/e2e/internal/must"
 	"github.com/herald-lb/herald/e2e/internal/patient"
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
+const tunnelFlag = "--second-chance-tunnel"
+
 // turnTunnelOn updates the speakers one by one. So does the returned function, which turns it off.
 func (s scene) turnTunnelOn() (turnOff func()) {
 	s.Helper()
-	const flag = `[{"op": "add", "path": "/spec/template/spec/containers/0/args/-", "value": "--second-chance-tunnel=%t"}]`
 	isOn := false
 	set := func(s scene, on bool) {
 		if isOn == on {
 			return
 		}
 		isOn = on
-		s.kubectl("patch", "daemonset/speaker", "--namespace", herald.Namespace, "--type", "json", "--patch", fmt.Sprintf(flag, on))
+		daemonSets := cluster.Client().AppsV1().DaemonSets(herald.Namespace)
+		args := must.Get(daemonSets.Get(s.ctx, "speaker", metav1.GetOptions{}))(s.T).Spec.Template.Spec.Containers[0].Args
+		const path = "/spec/template/spec/containers/0/args/"
+		patch := fmt.Sprintf(`[{"op": "add", "path": "%s-", "value": %q}]`, path, tunnelFlag)
+		if !on { // a later test may start speakers that do not know the flag
+			patch = fmt.Sprintf(`[{"op": "remove", "path": "%s%d"}]`, path, slices.Index(args, tunnelFlag))
+		}
+		s.kubectl("patch", "daemonset/speaker", "--namespace", herald.Namespace, "--type", "json", "--patch", patch)
 		s.must(herald.AwaitReady(s.ctx, cluster))
 		for _, node := range allNodes {
 			s.awaitReport(node, "its kind of link", func(r herald.SecondChance) bool {
